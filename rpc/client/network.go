@@ -58,17 +58,20 @@ func (n *network) Call(ctx context.Context, method string, params []byte, repeat
 			return nil, fmt.Errorf("%s: %w", n.addr, ctx.Err())
 		}
 		if attempt == len(n.pauses) || !n.retries(err, repeatable) {
-			return nil, n.explain(err)
+			return nil, n.Explain(err)
 		}
 		select {
 		case <-time.After(n.pauses[attempt]):
 		case <-ctx.Done():
-			return nil, n.explain(err)
+			return nil, n.Explain(err)
 		case <-n.closed:
-			return nil, n.explain(err)
+			return nil, n.Explain(err)
 		}
 	}
 }
+
+// Pipeline returns a pipeline on the transport's connections, for the commands that send many rows.
+func (n *network) Pipeline() *gateways.Pipeline { return n.gateways.Pipeline() }
 
 // retries reports whether a failed call gets another attempt. With several gateways, that includes the errors that they
 // answer while the cluster recovers from the loss of a machine. A call that has timed out has waited long enough.
@@ -89,8 +92,8 @@ func worthRepeating(err error, repeatable bool) bool {
 	return outcome.Of(err).Retryable(repeatable)
 }
 
-// explain adds to an error what its text lacks.
-func (n *network) explain(err error) error {
+// Explain adds to an error what its text lacks.
+func (n *network) Explain(err error) error {
 	var lost *rpc.CallError
 	switch {
 	case !errors.As(err, &lost) && outcome.Of(err).Effect == outcome.UnknownEffect:

@@ -11,7 +11,7 @@ import (
 func TestRecordedOutcomes(t *testing.T) {
 	outcometest.Check(t, "go", func(err error) string {
 		treatment := "error"
-		switch explained := new(network).explain(err); {
+		switch explained := new(network).Explain(err); {
 		case errors.Is(explained, rpc.ErrTimeout):
 			treatment = "ErrTimeout"
 		case errors.Is(explained, rpc.ErrClosed):

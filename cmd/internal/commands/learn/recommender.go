@@ -145,7 +145,7 @@ func (r *run) openRatings(columns ratings.Columns, open func(dataset.Options, ta
 }
 
 // teachRatings trains a recommender, and returns the ratings for --test.
-func (r *run) teachRatings(ctx context.Context, p *report.Report, model ratings.Learner, rows *ratings.Reader, repeats bool) (held ratings.Holdout, err error) {
+func (r *run) teachRatings(ctx context.Context, p *report.Report, model *estimator.Model, rows *ratings.Reader, repeats bool) (held ratings.Holdout, err error) {
 	limit, share := 1<<20, 0.0
 	if text, ok := strings.CutSuffix(r.test, "%"); ok {
 		percent, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
@@ -178,7 +178,9 @@ func (r *run) teachRatings(ctx context.Context, p *report.Report, model ratings.
 		if share > 0 {
 			held = l.HoldOut(share, repeats)
 		}
-		return l.Teach(ctx, model, bar.Step)
+		pipeline := model.Pipeline()
+		err := l.Teach(ctx, pipeline, bar.Step)
+		return cmp.Or(pipeline.Wait(ctx), err)
 	})
 	return held, err
 }

@@ -193,6 +193,7 @@ func (t *trainer) Call(ctx context.Context, r *positions.Request) ([][]byte, err
 // sendRatings sends each rating with the name of its record, so that it counts once if it is sent again. r is nil for a model
 // that stores no positions.
 func (t *trainer) sendRatings(ctx context.Context, r *positions.Request) error {
+	p := t.model.Pipeline()
 	var d datum.Datum
 	for i, rating := range t.rated {
 		var record delivery.Record
@@ -205,11 +206,20 @@ func (t *trainer) sendRatings(ctx context.Context, r *positions.Request) error {
 
 		t.params = mpack.AppendRaw(mpack.AppendArrayHeader(t.params[:0], 4), t.name)
 		t.params = record.Append(d.Append(mpack.AppendRaw(t.params, rating.User)))
-		if _, err := t.model.Transport().Call(ctx, "update_row", t.params, false); err != nil {
-			return fmt.Errorf("the user %.40q: %w", rating.User, err)
+		done := func(_ []byte, err error) error {
+			if err != nil {
+				return fmt.Errorf("the user %.40q: %w", rating.User, err)
+			}
+			return nil
+		}
+
+		// A user's records wait for each other. If a later one succeeded first, the model could take the next attempt of a
+		// failed one for a repetition.
+		if !p.Send(ctx, estimator.RowUpdate{Method: "update_row", Params: t.params, After: rating.User, Done: done}) {
+			break
 		}
 	}
-	return nil
+	return p.Wait(ctx)
 }
 
 // Warnings implements kafka.Job.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -64,12 +65,73 @@ func (m *Model) Add(ctx context.Context, x *examples.Example, explain bool) (Ans
 		return Answer{Value: math.NaN()}, nil
 	}
 	m.sent.add(1, err)
+	return m.answerOf(ctx, result, explain), err
+}
 
+// AddAll is Add with reasons for some examples, in their order. After an error, it returns the answers before it.
+func (m *Model) AddAll(ctx context.Context, batch []examples.Example) (all []Answer, err error) {
+	// A cluster gives each call to any of its servers, so only the answers keep the rows of a series in order.
+	if m.servers != 1 {
+		for i := range batch {
+			answer, err := m.Add(ctx, &batch[i], true)
+			if err != nil {
+				return all, err
+			}
+			all = append(all, answer)
+		}
+		return all, nil
+	}
+
+	// A server keeps the reasons for only 50 alarms, so they are fetched before more can be raised.
+	const rowsAtOnce = 50
+	for rows := range slices.Chunk(batch, rowsAtOnce) {
+		results, err := m.addPipelined(ctx, rows)
+		for _, result := range results {
+			all = append(all, m.answerOf(ctx, result, true))
+		}
+		if err != nil {
+			return all, err
+		}
+	}
+	return all, nil
+}
+
+// addPipelined returns the results of add for some examples, or those before an error.
+func (m *Model) addPipelined(ctx context.Context, rows []examples.Example) (results []client.RowScore, err error) {
+	failed := false
+	done := func(encoded []byte, err error) error {
+		result := client.RowScore{Score: math.NaN()}
+		if isUnknown(err) {
+			err = nil
+		} else if m.sent.add(1, err); err == nil {
+			d := mpack.Decode(new(mpack.NewReader(encoded)))
+			d.Fields(&result.ID, &result.Score)
+			err = d.Err()
+		}
+		if failed = failed || err != nil; !failed {
+			results = append(results, result)
+		}
+		return err
+	}
+
+	p := m.Pipeline()
+	for i := range rows {
+		method, params := m.learning(nil, rows[i:i+1])
+		if !p.Send(ctx, RowUpdate{Method: method, Params: params, Done: done}) {
+			break
+		}
+	}
+	err = p.Wait(ctx)
+	return results, err
+}
+
+// answerOf returns the answer for a result of add. With explain, an alarm gets its reason.
+func (m *Model) answerOf(ctx context.Context, result client.RowScore, explain bool) Answer {
 	answer := Answer{Value: result.Score}
 	if explain && result.Score >= max(m.Scoring.Threshold, tails.Alarm) {
 		answer.Label = m.reasonOf(ctx, result.ID)
 	}
-	return answer, err
+	return answer
 }
 
 // reasonOf returns the reason for a recent alarm, or "" if the server does not give it. That is no error: the row has been learned.

@@ -48,12 +48,13 @@ var Types = []string{"classifier", "regression", "anomaly", "clustering", "recom
 // servers behind a proxy.
 type Model struct {
 	*client.Client
-	Type   string
-	Remote bool   // whether it is on a server
-	name   string // of the cluster
-	factor factor
-	sent   tally
-	times  map[string]*time.Location // the zones of the keys in which an anomaly detector looks for gaps; set by Knowledge
+	Type    string
+	Remote  bool    // whether it is on a server
+	name    string  // of the cluster
+	network network // nil unless it is on a server
+	factor  factor
+	sent    tally
+	times   map[string]*time.Location // the zones of the keys in which an anomaly detector looks for gaps; set by Knowledge
 
 	Scoring Scoring
 	Top     int // how many neighbors, or best labels, an Answer has
@@ -108,7 +109,8 @@ func OpenFile(path string) (*Model, error) {
 
 // Dial connects to a server, or to a proxy with the name of a cluster. patience applies while that is overloaded.
 func Dial(ctx context.Context, addr, name string, patience retry.Policy, options ...client.Option) (*Model, error) {
-	m := &Model{Client: client.New(limited{client.Dial(addr, options...).Transport(), patience}), Remote: true, name: name}
+	transport := client.Dial(addr, options...).Transport().(network)
+	m := &Model{Client: client.New(limited{transport, patience}), Remote: true, name: name, network: transport}
 	status, err := m.Classifier(name).GetStatus(ctx) // which all types have
 	if outcome.Has(err, outcome.NoServer) {
 		err = outcome.NoServer.Mark(fmt.Errorf("%s is a proxy without servers of a cluster named %q; --name sets the name", addr, name))

@@ -1,12 +1,9 @@
 package estimator
 
 import (
-	"cmp"
 	"context"
 	"fmt"
-	"hash/crc32"
 	"strconv"
-	"sync"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
 	"github.com/jubatus/jubatus-go/rpc/client"
@@ -15,43 +12,26 @@ import (
 
 // This file has the calls of a nearest neighbor model, each of which takes one row.
 
-// concurrentRows is how many rows are sent to a server at once, so that their round trips overlap.
-const concurrentRows = 16
-
-// SetRows stores some examples by their ids. Those with the same id keep their order, and with ordered all do.
-func (m *Model) SetRows(ctx context.Context, batch []examples.Example, ordered bool) error {
-	if ordered || !m.Remote {
-		return m.setInOrder(ctx, batch)
-	}
-
-	var shares [concurrentRows][]examples.Example
-	for _, x := range batch {
-		i := crc32.ChecksumIEEE([]byte(x.ID)) % concurrentRows
-		shares[i] = append(shares[i], x)
-	}
-
-	var errs [concurrentRows]error
-	var calls sync.WaitGroup
-	for i, share := range shares {
-		calls.Go(func() { errs[i] = m.setInOrder(ctx, share) })
-	}
-	calls.Wait()
-	return cmp.Or(errs[:]...)
-}
-
-func (m *Model) setInOrder(ctx context.Context, batch []examples.Example) error {
+// SetRows stores some examples by their ids, in their order.
+func (m *Model) SetRows(ctx context.Context, batch []examples.Example) error {
+	p := m.Pipeline()
 	var params []byte
 	for _, x := range batch {
 		params = mpack.AppendRaw(mpack.AppendArrayHeader(params[:0], 3), m.name)
 		params = append(mpack.AppendRaw(params, x.ID), x.Datum...)
 
-		_, err := m.Transport().Call(ctx, "set_row", params, false)
-		m.sent.add(1, err)
-		if err != nil {
-			return fmt.Errorf("the row %.40q: %w", x.ID, err)
+		done := func(_ []byte, err error) error {
+			m.sent.add(1, err)
+			if err != nil {
+				return fmt.Errorf("the row %.40q: %w", x.ID, err)
+			}
+			return nil
+		}
+		if !p.Send(ctx, RowUpdate{Method: "set_row", Params: params, After: x.ID, Done: done}) {
+			break
 		}
 	}
-	return nil
+	return p.Wait(ctx)
 }
 
 // StoredRows returns the number of rows of a nearest neighbor model in this process.

@@ -8,14 +8,13 @@ import (
 	"github.com/jubatus/jubatus-go/learner/datum"
 )
 
-func TestConcurrentRowsKeepTheLastOfEachID(t *testing.T) {
+func TestRowsKeepTheLastOfEachID(t *testing.T) {
 	const config = `{"edition": 3, "method": "euclid"}`
 	m, err := Open(examples.NearestNeighbor, []byte(config), &examples.Knowledge{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer m.Close()
-	m.Remote = true
 	m.Top = 1
 
 	var batch, last []examples.Example
@@ -27,7 +26,7 @@ func TestConcurrentRowsKeepTheLastOfEachID(t *testing.T) {
 			last = append(last, batch[i])
 		}
 	}
-	if err := m.SetRows(t.Context(), batch, false); err != nil {
+	if err := m.SetRows(t.Context(), batch); err != nil {
 		t.Fatal(err)
 	}
 

@@ -1,13 +1,11 @@
 package estimator
 
 import (
-	"context"
 	"fmt"
 	"sync/atomic"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
-	"github.com/jubatus/jubatus-go/rpc/client"
 )
 
 // tally counts the rows that were sent to a model. It is safe for concurrent use.
@@ -40,11 +38,4 @@ func (m *Model) WithTally(err error) error {
 		return err
 	}
 	return fmt.Errorf("%w\nrows learned: %s; uncertain: %s", err, display.Count(learned), display.Count(uncertain))
-}
-
-// UpdateRow gives a recommender some ratings of a user. Each of them was a row of a table.
-func (m *Model) UpdateRow(ctx context.Context, user string, ratings client.Datum) error {
-	err := m.Recommender(m.name).UpdateRow(ctx, user, ratings)
-	m.sent.add(len(ratings), err)
-	return err
 }

@@ -3,11 +3,9 @@ package ratings
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"math/rand/v2"
 	"slices"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/display"
 	"github.com/jubatus/jubatus-go/rpc/client"
 )
 
@@ -118,7 +116,7 @@ func (l Log) Teach(ctx context.Context, to Learner, step func()) error {
 		user := rest[0].User
 		for _, d := range data {
 			if err := to.UpdateRow(ctx, user, d); err != nil {
-				return fmt.Errorf("the user %q: %w", display.Cut(user, 40), err)
+				return err
 			}
 		}
 		for range n {

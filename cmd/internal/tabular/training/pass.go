@@ -138,18 +138,12 @@ func (c *Candidate) observe(ctx context.Context, rows *examples.Converter, step 
 	flow.Tasks = 2 // a signal waits for them, and an anomaly detector may be slow
 	err := rows.Process(flow, func(batch []examples.Example) (examples.Task, error) {
 		var scores []estimator.Answer
-		call := func() error {
+		call := func() (err error) {
 			if c.Model.Type != "anomaly" {
 				return c.Model.Learn(ctx, batch)
 			}
-			for i := range batch {
-				oddity, err := c.Model.Add(ctx, &batch[i], true)
-				if err != nil {
-					return err
-				}
-				scores = append(scores, oddity)
-			}
-			return nil
+			scores, err = c.Model.AddAll(ctx, batch)
+			return err
 		}
 		finish := func(err error) error {
 			if err != nil && c.Model.Type == "anomaly" {

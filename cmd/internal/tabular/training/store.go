@@ -46,7 +46,7 @@ func (r *Trainer) setRows(ctx context.Context, c *Candidate, step func(int)) err
 		usable := slices.DeleteFunc(batch, incomplete)
 		c.Skipped += len(batch) - len(usable)
 
-		call := func() error { return c.Model.SetRows(ctx, usable, r.KeepOrder) }
+		call := func() error { return c.Model.SetRows(ctx, usable) }
 		finish := func(err error) error {
 			c.Rows += len(usable)
 			step(c.Rows + c.Skipped)
