@@ -5,6 +5,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/wire/attemptid"
 	"github.com/jubatus/jubatus-go/internal/wire/issuer"
+	"github.com/jubatus/jubatus-go/learner/durable"
 	"github.com/jubatus/jubatus-go/learner/internal/node/latelabel"
 	"github.com/jubatus/jubatus-go/rpc"
 )
@@ -14,7 +15,10 @@ import (
 // setUpLateLabelService creates the service that keeps predictions until their labels arrive, and registers its
 // methods.
 func (n *Node) setUpLateLabelService() {
-	server := latelabel.Server{Name: n.opts.Name, Life: n.life, RPC: n.server, Log: n.log, Handler: n.wrapEngineHandler}
+	server := latelabel.Server{
+		Name: n.opts.Name, Life: n.life, RPC: n.server, Log: n.log, Handler: n.wrapEngineHandler,
+		Commit: n.commitJournal, Hasty: n.opts.Sync != durable.Always,
+	}
 	if c := n.cluster; c != nil {
 		server.Cluster = &latelabel.Cluster{
 			Member: c.member, Wanted: c.Versions.Name != "", Timeout: c.CallTimeout(), Ready: n.checkReady,
@@ -40,3 +44,7 @@ func (n *Node) setUpLateLabelService() {
 		n.server.HandleUnbounded(issuer.MethodHandOver, n.lateLabels.HandleHandOver)
 	}
 }
+
+// commitCalls makes all changes of the model and of its waiting predictions durable. The RPC server calls it before it sends
+// responses.
+func (n *Node) commitCalls() error { return n.lateLabels.Commit() }

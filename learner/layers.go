@@ -76,7 +76,7 @@ func (n *Node) layers(mode startMode) []layer {
 // buildMethodHandlers builds the handlers for the methods that registerMethods has registered. The node must have its
 // engine and its journal.
 func (n *Node) buildMethodHandlers(mode startMode) error {
-	n.lateLabels.Attach(n.capabilities, n.journal)
+	n.lateLabels.Attach(n.capabilities)
 	n.consumers = n.newConsumerService()
 	n.skew = n.newSkewWatcher()
 

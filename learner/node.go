@@ -176,7 +176,7 @@ func (n *Node) newServer() *rpc.Server {
 		Limits:      n.opts.Limits,
 		IdleTimeout: n.opts.Timeout,
 		Logger:      n.log,
-		Commit:      n.commitJournal,
+		Commit:      n.commitCalls,
 		Failed:      n.logFailedCall,
 		Stopping:    n.stoppingError(),
 	})

@@ -148,8 +148,7 @@ func (n *Node) wrapClearToBeginEpoch(h engine.Handler) engine.Handler {
 	}
 }
 
-// commitJournal makes all changes so far durable, in a cluster also on a second machine. The RPC server calls it before it
-// sends responses.
+// commitJournal makes all changes so far durable, in a cluster also on a second machine.
 func (n *Node) commitJournal() error {
 	if n.durable == nil {
 		return nil

@@ -25,7 +25,7 @@ func (s *Store) now() time.Time {
 	}
 
 	s.aligned = now
-	for _, x := range [...]*shelf{&s.shelf, &s.inherited, &s.copies, &s.late.labels} {
+	for _, x := range s.shelves() {
 		x.memory.shift(jump)
 		x.disk.shift(jump)
 	}

@@ -31,8 +31,8 @@ const (
 
 var errAlmostFull = errors.New("the disk is almost full")
 
-// disk keeps entries in a log of segments. They survive the end of the process, and a power loss once the
-// operating system has written them. The zero value has no directory, and refuses entries.
+// disk keeps entries in a log of segments. They survive the end of the process, and a power failure after
+// Store.Sync. The zero value has no directory, and refuses entries.
 type disk struct {
 	dir      string
 	log      *slog.Logger
@@ -46,6 +46,9 @@ type disk struct {
 	front    head  // of the first segment's next record, or zero
 	refused  int64 // the time of the last failure to add, unless a success has followed
 	buffer   []byte
+
+	dirty   bool            // whether the directory has changed since it was synced
+	dirtied chan<- struct{} // is woken when that or a file changes
 }
 
 func (d *disk) open(dir string, log *slog.Logger) error {
@@ -67,6 +70,8 @@ func (d *disk) open(dir string, log *slog.Logger) error {
 		if err := s.load(); err != nil {
 			return fmt.Errorf("%s: %w", s.file.Name(), err)
 		}
+		d.touch(s) // the previous process may have been killed before a sync
+		d.touchDirectory()
 		d.position, d.waiting, d.bytes = s.end, d.waiting+s.waiting, d.bytes+s.end-s.next
 		d.release(s)
 	}
@@ -86,9 +91,9 @@ func fileName(position int64) string { return fmt.Sprintf("%016x", position) }
 
 func (d *disk) close() (err error) {
 	for _, s := range d.segments {
-		err = errors.Join(err, files.Sync(s.file), s.file.Close())
+		err = errors.Join(err, s.file.Close())
 	}
-	*d = disk{indexed: d.indexed}
+	*d = disk{indexed: d.indexed, dirtied: d.dirtied}
 	return err
 }
 
@@ -154,6 +159,7 @@ func (d *disk) write(entries []entry) (n int, err error) {
 	}
 
 	s := d.active
+	d.touch(s)
 	if _, err := s.file.WriteAt(records, s.end-s.start); err != nil {
 		// Some records may be complete. Their entries go to memory, so a restart must not find them here.
 		err = errors.Join(err, s.file.Truncate(s.end-s.start))
@@ -196,6 +202,7 @@ func (d *disk) roll(now int64) error {
 	if err != nil {
 		return err
 	}
+	d.touchDirectory()
 	end := d.position + int64(len(magic))
 	d.active = d.newSegment(d.position)
 	d.active.file = f
@@ -219,6 +226,7 @@ func (d *disk) remove(s *segment) {
 	if err := errors.Join(s.file.Close(), os.Remove(s.file.Name())); err != nil {
 		d.log.Warn("predictions that no longer wait stay on the disk: " + err.Error())
 	}
+	d.touchDirectory()
 	d.segments = slices.DeleteFunc(d.segments, func(other *segment) bool { return other == s })
 	d.waiting, d.bytes, d.front = d.waiting-s.waiting, d.bytes-(s.end-s.next), (head{})
 	if s == d.active {
@@ -271,6 +279,7 @@ func (d *disk) mark(s *segment, position int64, to state) (ok bool) {
 		d.log.Warn("a prediction cannot be used, because it could then be used again: " + err.Error())
 		return false
 	}
+	d.touch(s)
 	if to == taken {
 		s.waiting, d.waiting = s.waiting-1, d.waiting-1
 	}
@@ -280,8 +289,10 @@ func (d *disk) mark(s *segment, position int64, to state) (ok bool) {
 func (d *disk) full() bool { return d.bytes > d.limit || d.waiting > maxRecords }
 
 // crowded reports whether the log is close to its limits.
-func (d *disk) crowded() bool {
-	return d.bytes > nearly(d.limit) || int64(d.waiting) > nearly(maxRecords)
+func (d *disk) crowded() bool { return d.crowdedWith(d.bytes, d.waiting) }
+
+func (d *disk) crowdedWith(bytes int64, records int) bool {
+	return bytes > nearly(d.limit) || int64(records) > nearly(maxRecords)
 }
 
 // drop removes the segments that are from before a time or beyond the limit.
@@ -315,6 +326,26 @@ func (d *disk) first(oldest int64, crowded func(*disk) bool) (key Key, e Entry, 
 		d.pass()
 	}
 	return key, Entry{}, false
+}
+
+// due is like memory.due.
+func (d *disk) due(oldest int64) iter.Seq2[Key, Entry] {
+	return func(yield func(Key, Entry) bool) {
+		first, _, found := d.first(oldest, (*disk).crowded)
+		if !found {
+			return
+		}
+
+		bytes, records := d.bytes, d.waiting
+		for key, e := range d.from(first.position()) {
+			early := e.At > oldest && !d.crowdedWith(bytes, records)
+			if early || !yield(key, e) {
+				return
+			}
+			bytes -= e.recordSize()
+			records--
+		}
+	}
 }
 
 // pass moves on from the record that first has looked at last.

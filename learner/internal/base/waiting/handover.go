@@ -60,6 +60,7 @@ func (s *Store) handOverBatch(c *cursor, send func([]byte) error) error {
 	for _, key := range keys {
 		c.shelf.advance(key, never, taken)
 	}
+	s.revision.Add(1)
 	return nil
 }
 
@@ -134,6 +135,7 @@ func (s *Store) Inherit(batch []byte) error {
 		to.adopt(key, e, now, s.timeout)
 	}
 	s.drop(s.oldest())
+	s.revision.Add(1)
 	return nil
 }
 
@@ -165,7 +167,7 @@ func (s *Store) inheritDirectory(dir string, log *slog.Logger) error {
 	other := New("", s.clock, s.timeout, true)
 	err := other.disk.open(dir, log)
 	if err == nil {
-		err = other.HandOver(s.Inherit)
+		err = other.HandOver(func(batch []byte) error { return errors.Join(s.Inherit(batch), s.Commit()) })
 	}
 	if err := errors.Join(err, other.Close()); err != nil {
 		return err

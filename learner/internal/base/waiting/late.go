@@ -4,11 +4,14 @@ import (
 	"bytes"
 	"context"
 	"encoding/hex"
+	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/internal/wire/attemptid"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 )
 
 // With a default label, a label only marks its prediction, and the model learns each prediction when it expires. If it
@@ -26,10 +29,10 @@ type Default struct {
 
 // late is the state of a store for a default label.
 type late struct {
-	Default         // Label is nil if there is none
-	labels   shelf  // that wait for the end of their predictions; see labelEntry
-	learning string // the id that Due has returned last, until Finish
-	replayed string // the id of the last call of label in the journal
+	Default                    // Label is nil if there is none
+	labels   shelf             // that wait for the end of their predictions; see labelEntry
+	learning map[uint64]string // the ids that Due has returned last, by their secrets, until Finish
+	replayed []string          // the ids of the last calls of label in the journal
 	seen     labelsSeen
 }
 
@@ -71,14 +74,36 @@ func (s *Store) Mark(out []byte, id string, label []byte) ([]byte, error) {
 	key := KeyOf(id)
 	now := s.now().UnixNano()
 	e, found := s.find(id, now-int64(s.timeout), fresh)
-	if _, marked := s.late.labels.advance(key, never, fresh); marked || !found || key.secret() == KeyOf(s.late.learning).secret() {
+	_, marked := s.late.labels.advance(key, never, fresh)
+	_, learning := s.late.learning[key.secret()]
+	if !found || marked || learning {
 		return nil, ErrUnknown
 	}
 	out, err := s.late.Judge(out, label, e.Answer)
-	if err == nil {
-		s.late.labels.adopt(key, labelEntry(key, e, label), now, s.timeout)
+	if err != nil {
+		return out, err
 	}
-	return out, err
+
+	// The label is in another file, which may refuse or lose it. So the prediction records that it needs no default.
+	s.find(id, never, settled)
+	s.revision.Add(1)
+	return out, s.keepLabel(key, labelEntry(key, e, label), now)
+}
+
+// errNoRoom is the error for a label that would not survive a restart.
+var errNoRoom = errors.New(outcome.NotLearningText + ": the disk has no room for the label" + outcome.NotExecuted)
+
+// keepLabel stores the entry of a client's label.
+func (s *Store) keepLabel(key Key, e Entry, now int64) error {
+	labels := &s.late.labels
+	if labels.disk.dir == "" {
+		labels.adopt(key, e, now, s.timeout)
+		return nil
+	}
+	if labels.disk.add([]entry{{e, key}}, now, s.timeout) == 0 {
+		return errNoRoom
+	}
+	return nil
 }
 
 // noLabel is the label of a prediction that was discarded. Earlier releases do not learn it either, because it is invalid.
@@ -125,52 +150,77 @@ type Lesson struct {
 	Marked bool // whether a client has sent the label
 }
 
-// Discarded reports whether the model must not learn the prediction, because no client has received it.
+// Discarded reports whether the model must not learn the prediction, because no client has received it or its
+// label is lost.
 func (l Lesson) Discarded() bool { return string(l.Label) == noLabel }
 
-// Due returns the oldest prediction if it has expired or the store is nearly full. It returns the same one until Finish is
-// called. Only one goroutine may use these two methods.
-func (s *Store) Due() (l Lesson, found bool) {
+// maxLessons is how many lessons share their syncs.
+const maxLessons = 256
+
+// Due returns the oldest predictions that have expired, or for which the store has no room. It returns the same ones until
+// Finish is called. Only one goroutine may use these two methods.
+func (s *Store) Due() (lessons []Lesson) {
 	s.moving.RLock()
 	defer s.moving.RUnlock()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	key, found := s.dueKey()
-	if !found {
+
+	due := s.dueEntries()
+	if len(due) == 0 {
+		s.late.learning = nil
 		s.late.labels.drop(s.oldest()-int64(s.timeout), new(losses)) // those whose predictions are gone
-		return l, false
+		return nil
 	}
-	l = Lesson{ID: s.server.ID(hex.EncodeToString(key[:])), Label: s.late.Label}
-	if label := s.labelOf(key); label != nil {
-		l.Label, l.Marked = label, true
+
+	learning := map[uint64]string{}
+	for _, e := range due {
+		l := s.lessonOf(e)
+		learning[e.key.secret()] = l.ID
+		lessons = append(lessons, l)
 	}
-	s.late.learning = l.ID
-	return l, true
+	s.late.learning = learning
+	return lessons
 }
 
-// dueKey returns the key of the next lesson. Without a default label, all predictions with labels are due.
-func (s *Store) dueKey() (key Key, found bool) {
-	if !s.HasDefault() {
-		_, e, found := s.late.labels.first(always)
-		copy(key[:], e.Answer)
-		return key, found
+// dueEntries returns the next predictions to learn. Without a default label, all with labels are due, and only their keys
+// are valid.
+func (s *Store) dueEntries() []entry {
+	if s.HasDefault() {
+		oldest := s.oldest()
+		own := s.appendDue(nil, maxLessons, oldest)
+		return s.inherited.appendDue(own, maxLessons, oldest)
 	}
-	if key, _, found = s.first(s.oldest()); !found {
-		key, _, found = s.inherited.first(s.oldest())
+
+	due := s.late.labels.appendDue(nil, maxLessons, always)
+	for i := range due {
+		copy(due[i].key[:], due[i].Answer)
 	}
-	return key, found
+	return due
 }
 
-// Finish removes the prediction that Due has returned, once the journal has it.
-func (s *Store) Finish(l Lesson) {
+func (s *Store) lessonOf(e entry) Lesson {
+	id := s.server.ID(hex.EncodeToString(e.key[:]))
+	if label := s.labelOf(e.key); label != nil {
+		return Lesson{ID: id, Label: label, Marked: true}
+	}
+	if e.Settled {
+		return Lesson{ID: id, Label: []byte(noLabel), Marked: true}
+	}
+	return Lesson{ID: id, Label: s.late.Label}
+}
+
+// Finish removes predictions that Due has returned, once the journal has them.
+func (s *Store) Finish(lessons []Lesson) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	oldest := s.oldest()
-	e, found := s.finish(l.ID)
-	if overdue := e.At <= oldest; found && (!l.Marked || !overdue && s.HasDefault()) {
-		s.lost.add(1, overdue)
+	for _, l := range lessons {
+		e, found := s.finish(l.ID)
+		if overdue := e.At <= oldest; found && (!l.Marked || !overdue && s.HasDefault()) {
+			s.lost.add(1, overdue)
+		}
+		delete(s.late.learning, KeyOf(l.ID).secret())
 	}
-	s.late.learning = ""
 }
 
 func (s *Store) finish(id string) (Entry, bool) {
@@ -179,12 +229,18 @@ func (s *Store) finish(id string) (Entry, bool) {
 	return e, found
 }
 
-// Replayed notes the id of a call of label in the journal. If the process has ended between the last such call and
-// Finish, Open removes the prediction.
+// leastReplayed is how many of the last ids Replayed keeps. That is far more than the labels that share one sync.
+const leastReplayed = 8192
+
+// Replayed notes the id of a call of label in the journal. The process or the power may have ended before the removal
+// of its prediction was on disk, so Open repeats that.
 func (s *Store) Replayed(id string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.late.replayed = id
+	if len(s.late.replayed) == 2*leastReplayed {
+		s.late.replayed = slices.Delete(s.late.replayed, 0, leastReplayed)
+	}
+	s.late.replayed = append(s.late.replayed, id)
 }
 
 // labelsSeen describes the labels that a store without a default label has received.

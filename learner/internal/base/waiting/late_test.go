@@ -26,15 +26,17 @@ func withDefault(t *testing.T, dir string, now *time.Time, replayed string) *Sto
 
 // lessons returns the datum and the label of all that are due.
 func lessons(t *testing.T, s *Store) (all []string) {
-	for l, due := s.Due(); due; l, due = s.Due() {
-		e, err := s.Take(l.ID)
-		if err != nil {
-			t.Fatal(err)
+	for due := s.Due(); len(due) > 0; due = s.Due() {
+		for _, l := range due {
+			e, err := s.Take(l.ID)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if !l.Discarded() {
+				all = append(all, string(e.Data)+"="+string(l.Label))
+			}
 		}
-		if !l.Discarded() {
-			all = append(all, string(e.Data)+"="+string(l.Label))
-		}
-		s.Finish(l)
+		s.Finish(due)
 	}
 	return all
 }
@@ -86,7 +88,7 @@ func TestReplayedLessonIsNotRepeated(t *testing.T) {
 	s.Add([]byte("a"), nil)
 	s.Add([]byte("b"), nil)
 	now = now.Add(time.Hour)
-	learned, _ := s.Due()
+	learned := s.Due()[0]
 	if got := lessons(t, withDefault(t, dir, &now, learned.ID)); !slices.Equal(got, []string{"b=no"}) {
 		t.Errorf("got %q", got)
 	}

@@ -2,6 +2,7 @@ package waiting
 
 import (
 	"container/list"
+	"iter"
 	"math"
 )
 
@@ -65,14 +66,21 @@ func (m *memory) pop(oldest int64) (Entry, bool) {
 	return m.remove(first).Entry, true
 }
 
-// first returns the oldest entry if it is from before a time, or the memory is close to its limits.
-func (m *memory) first(oldest int64) (Key, Entry, bool) {
-	front := m.byAge.Front()
-	if front == nil {
-		return Key{}, Entry{}, false
+// due yields the oldest entries, for as long as they are from before a time or the others are close to the limits.
+func (m *memory) due(oldest int64) iter.Seq2[Key, Entry] {
+	return func(yield func(Key, Entry) bool) {
+		bytes, count := int64(m.bytes), int64(len(m.entries))
+		for at := m.byAge.Front(); at != nil; at = at.Next() {
+			x := at.Value.(*entry)
+			crowded := bytes > nearly(maxBytes) || count > nearly(maxCount)
+			early := x.At > oldest && !crowded
+			if early || !yield(x.key, x.Entry) {
+				return
+			}
+			bytes -= int64(x.size())
+			count--
+		}
 	}
-	x := front.Value.(*entry)
-	return x.key, x.Entry, x.At <= oldest || int64(m.bytes) > nearly(maxBytes) || int64(len(m.entries)) > nearly(maxCount)
 }
 
 // nearly returns the amount at which entries are learned before their time, so that none is dropped at a limit.

@@ -70,6 +70,7 @@ type segment struct {
 	next        int64 // the position of the first record that pop has not passed
 	first, last int64 // the times of its oldest and its newest record
 	waiting     int   // records that are not taken
+	dirty       bool  // whether the file has changed since it was synced
 
 	// These turn the time in a record into that of its entry; see timeOf.
 	earliest, latest int64

@@ -1,6 +1,9 @@
 package waiting
 
-import "time"
+import (
+	"iter"
+	"time"
+)
 
 // shelf keeps entries on disk, and in memory if the disk refuses them.
 type shelf struct {
@@ -47,12 +50,17 @@ func (s *shelf) pop(oldest int64) (Entry, bool) {
 	return s.memory.pop(oldest)
 }
 
-// first is like memory.first, and begins with the disk.
-func (s *shelf) first(oldest int64) (Key, Entry, bool) {
-	if key, e, ok := s.disk.first(oldest, (*disk).crowded); ok {
-		return key, e, true
+// appendDue appends the entries of memory.due, those on disk first, until a list has a length.
+func (s *shelf) appendDue(list []entry, length int, oldest int64) []entry {
+	for _, due := range [...]iter.Seq2[Key, Entry]{s.disk.due(oldest), s.memory.due(oldest)} {
+		for key, e := range due {
+			if len(list) == length {
+				return list
+			}
+			list = append(list, entry{e, key})
+		}
 	}
-	return s.memory.first(oldest)
+	return list
 }
 
 // drop removes the entries that are from before a time or beyond the limits.

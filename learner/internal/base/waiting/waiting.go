@@ -72,6 +72,7 @@ type Store struct {
 	keeps   bool // whether expired entries stay until Expired returns them
 
 	arrivals arrivals
+	durability
 
 	moving sync.RWMutex // held while entries are on their way to another store, so that none is taken twice
 
@@ -110,7 +111,16 @@ func New(server string, now func() time.Time, timeout time.Duration, keeps bool)
 	s.inherited.disk.indexed = true
 	s.copies.disk.indexed = true
 	s.late.labels.disk.indexed = true
+
+	s.dirtied = make(chan struct{}, 1)
+	for _, x := range s.shelves() {
+		x.disk.dirtied = s.dirtied
+	}
 	return s
+}
+
+func (s *Store) shelves() []*shelf {
+	return []*shelf{&s.shelf, &s.inherited, &s.copies, &s.late.labels}
 }
 
 // Key is the part of an id that a store reads. The server's name does not matter, since a server may restart
@@ -163,15 +173,18 @@ func (s *Store) Open(dir string, log *slog.Logger) error {
 	s.inherited.disk.limitTimes(now)
 	s.copies.disk.limitTimes(now)
 	s.late.labels.disk.retainLabels(now-int64(s.timeout), now)
-	s.finish(s.late.replayed)
+	for _, id := range s.late.replayed {
+		s.finish(id)
+	}
 	return nil
 }
 
 // Close writes all entries to the disk. The store then only has those in memory.
 func (s *Store) Close() error {
+	err := s.Sync()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.close()
+	return errors.Join(err, s.close())
 }
 
 func (s *Store) close() error {
@@ -204,18 +217,21 @@ func (s *Store) find(id string, oldest int64, to state) (Entry, bool) {
 	return e, ok
 }
 
-// Take returns the entry with an id and removes it, unless it is the one that Due has returned.
+// Take returns the entry with an id and removes it, unless it is one that Due has returned.
 func (s *Store) Take(id string) (Entry, error) {
 	s.moving.RLock()
 	defer s.moving.RUnlock()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	oldest, to := s.oldest(), taken
-	if id == s.late.learning && id != "" {
+	if id != "" && s.late.learning[KeyOf(id).secret()] == id {
 		oldest, to = never, fresh // Finish removes it
 	}
 	s.drop(oldest)
 	if e, ok := s.find(id, oldest, to); ok {
+		if to == taken {
+			s.ending()
+		}
 		return e, nil
 	}
 	return Entry{}, ErrUnknown
@@ -246,6 +262,7 @@ func (s *Store) Copy(id string, e Entry) {
 func (s *Store) Settle(key Key) (Entry, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	defer s.ending()
 	return s.advance(key, never, settled)
 }
 
@@ -258,18 +275,23 @@ func (s *Store) Stored(yield func(Key, Entry)) {
 	}
 }
 
-// Clear removes all entries unless Preserve is running.
+// Clear removes all entries for good, unless Preserve is running.
 func (s *Store) Clear() {
 	if s.Preserving() {
 		return
 	}
+
 	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.clear()
-	s.inherited.clear()
-	s.copies.clear()
-	s.late.labels.clear()
+	for _, x := range s.shelves() {
+		x.clear()
+	}
 	s.late.seen = labelsSeen{}
+	log := s.disk.log
+	s.mu.Unlock()
+
+	if err := s.Sync(); err != nil {
+		log.Warn("cleared predictions may return after a power failure: " + err.Error())
+	}
 }
 
 // Preserve calls a function that empties the model only to replace it, so that the entries must stay.
@@ -298,6 +320,7 @@ func (s *Store) Expired(n int) (expired []Entry) {
 				break
 			}
 			s.lost.add(1, e.At <= oldest)
+			s.ending()
 			e.Inherited = from == &s.inherited
 			expired = append(expired, e)
 		}

@@ -112,7 +112,7 @@ func TestOpen(t *testing.T) {
 	dir := t.TempDir()
 	n := newNode(t, newStore())
 	r := &resumer{node: n, id: leavePrediction(t, dir)}
-	n.Attach(capability.Set{Waiting: n.store, Resumer: r}, n.journal)
+	n.Attach(capability.Set{Waiting: n.store, Resumer: r})
 
 	n.must(n.Open(t.Context(), dir, false))
 	n.must(n.Preserve(func() error {

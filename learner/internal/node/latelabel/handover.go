@@ -42,6 +42,7 @@ func (s *Service) HandleInherit(_ context.Context, req *rpc.Request, out []byte)
 	case s.store == nil:
 		return nil, errNoHeir
 	}
+	req.Commit() // the sender drops the batch
 	return mpack.AppendNil(out), s.store.Inherit(batch)
 }
 
@@ -61,6 +62,7 @@ func (s *Service) HandleHandOver(ctx context.Context, req *rpc.Request, out []by
 	if err := s.server.Cluster.Ready(); err != nil {
 		return nil, err
 	}
+	req.Commit()
 	return mpack.AppendNil(out), s.handOver(ctx, heir)
 }
 
@@ -87,6 +89,12 @@ func (s *Service) handOver(ctx context.Context, cluster string) error {
 	if s.store == nil || s.store.Size() == 0 {
 		return nil
 	}
+
+	// A lesson stays in the store until the journal has it, and must not move meanwhile.
+	if err := s.learning.LockContext(ctx); err != nil {
+		return err
+	}
+	defer s.learning.Unlock()
 
 	self := s.server.Cluster.Member
 	heirs, err := coord.FetchNodes(ctx, self.Store.Coordinator, coord.ActivesPath(self.Store.Type, cluster))

@@ -16,7 +16,6 @@ import (
 	"github.com/jubatus/jubatus-go/learner/internal/node/capability"
 	"github.com/jubatus/jubatus-go/learner/internal/node/lifecycle"
 	"github.com/jubatus/jubatus-go/learner/internal/node/member"
-	"github.com/jubatus/jubatus-go/learner/internal/node/replica"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -57,8 +56,10 @@ func storeWithDefault() *waiting.Store {
 // newNode returns a standalone server. store is nil if its engine makes no predictions that wait.
 func newNode(t *testing.T, store *waiting.Store) *node {
 	n := &node{T: t}
-	n.Service = New(Server{Name: "m", Life: lifecycle.New(), RPC: rpc.NewServer(rpc.Options{}), Log: discard, Handler: unjournaled})
-	n.Attach(capability.Set{Waiting: store}, journal{node: n})
+	n.Service = New(Server{
+		Name: "m", Life: lifecycle.New(), RPC: rpc.NewServer(rpc.Options{}), Log: discard, Handler: unjournaled, Commit: n.commitJournal,
+	})
+	n.Attach(capability.Set{Waiting: store})
 	n.label = n.WrapLabel(&service.Method{Name: "label"}, n.learnLabel)
 	n.server.RPC.Handle(MethodLearnExpired, n.HandleExpired)
 	n.server.Life.Set(lifecycle.State{Phase: lifecycle.Serving})
@@ -83,16 +84,10 @@ func unjournaled(_ *service.Method, h engine.Handler) rpc.Handler {
 	}
 }
 
-// journal notes its commits in a node.
-type journal struct {
-	replica.Journal
-	node *node
-}
-
-func (j journal) Commit() error {
-	j.node.events = append(j.node.events, "commit")
-	if j.node.commit != nil {
-		j.node.commit()
+func (n *node) commitJournal() error {
+	n.events = append(n.events, "commit")
+	if n.commit != nil {
+		n.commit()
 	}
 	return nil
 }

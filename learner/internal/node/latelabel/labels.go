@@ -35,7 +35,11 @@ func (s *Service) WrapLabel(m *service.Method, learn rpc.Handler) rpc.Handler {
 	if s.store.HasDefault() {
 		unlocked := *m
 		unlocked.Lock, unlocked.Counts = service.None, false
-		return s.server.Handler(&unlocked, s.mark)
+		mark := s.server.Handler(&unlocked, s.mark)
+		return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
+			req.Commit()
+			return mark(ctx, req, out)
+		}
 	}
 	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 		out, err := learn(ctx, req, out)
@@ -119,33 +123,32 @@ func (s *Service) learnExpired(ctx context.Context) {
 	s.learning.Lock()
 	defer s.learning.Unlock()
 
-	unsaved := false
 	for ctx.Err() == nil && s.server.Life.State().Phase == lifecycle.Serving {
-		lesson, due := s.store.Due()
-		if due && lesson.Discarded() {
-			s.store.Finish(lesson)
-			continue
+		due := s.store.Due()
+		if len(due) == 0 || !s.learnLessons(ctx, due) {
+			return
 		}
-		if !due || !s.learnLesson(ctx, lesson) {
-			break
-		}
-
-		// A client's label is acknowledged, so the journal must have it before the store drops it.
-		unsaved = !lesson.Marked
-		if lesson.Marked {
-			s.commit()
-		}
-		s.store.Finish(lesson)
-	}
-
-	if unsaved {
-		s.commit()
 	}
 }
 
-// commit makes the learned lessons durable. A failure needs no handling: the model has learned them in any case, and the
-// journal refuses further lessons.
-func (s *Service) commit() { _ = s.journal.Commit() }
+// learnLessons passes predictions to the model and removes them, until the model refuses one for the present. It reports
+// whether all are removed.
+func (s *Service) learnLessons(ctx context.Context, due []waiting.Lesson) bool {
+	done := 0
+	for done < len(due) && (due[done].Discarded() || s.learnLesson(ctx, due[done])) {
+		done++
+	}
+	if done == 0 {
+		return false
+	}
+
+	// The journal must have the lessons before the store drops them. A failure needs no handling: the model has learned
+	// them in any case, and the journal refuses further ones.
+	_ = s.server.Commit()
+	s.store.Finish(due[:done])
+	s.sync()
+	return done == len(due)
+}
 
 // learnLesson passes a prediction to the model. It reports whether the model has learned it or will never accept it.
 func (s *Service) learnLesson(ctx context.Context, l waiting.Lesson) (done bool) {

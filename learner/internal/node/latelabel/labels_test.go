@@ -36,7 +36,7 @@ func TestPredictionsAreLearnedWhenTheyExpire(t *testing.T) {
 		stop = n.Start()
 		time.Sleep(2 * timeout)
 		stop()
-		n.expectEvents("a=yes", "commit", "b=no", "c=no", "commit")
+		n.expectEvents("a=yes", "b=no", "c=no", "commit")
 	})
 }
 

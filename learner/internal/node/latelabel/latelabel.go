@@ -6,17 +6,17 @@ import (
 	"context"
 	"log/slog"
 	"path/filepath"
-	"sync"
 	"time"
 
 	"golang.org/x/time/rate"
 
+	"github.com/jubatus/jubatus-go/internal/wait"
+	"github.com/jubatus/jubatus-go/internal/waitlock"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/internal/base/waiting"
 	"github.com/jubatus/jubatus-go/learner/internal/node/capability"
 	"github.com/jubatus/jubatus-go/learner/internal/node/lifecycle"
 	"github.com/jubatus/jubatus-go/learner/internal/node/member"
-	"github.com/jubatus/jubatus-go/learner/internal/node/replica"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
 )
@@ -28,6 +28,10 @@ type Server struct {
 	RPC     *rpc.Server // executes MethodLearnExpired
 	Cluster *Cluster    // nil for a standalone server
 	Log     *slog.Logger
+
+	// Commit makes all updates of the model so far durable. Hasty is set if that does not sync them.
+	Commit func() error
+	Hasty  bool
 
 	// Handler returns the RPC handler that passes the calls of a method to h, without the journal.
 	Handler func(m *service.Method, h engine.Handler) rpc.Handler
@@ -54,24 +58,25 @@ type Service struct {
 	// These fields are set while the lifecycle is Starting, and constant afterwards.
 	store   *waiting.Store  // nil if the engine makes no predictions that wait
 	resumer waiting.Resumer // nil unless the engine must know which predictions were restored
-	journal replica.Journal
-	learn   rpc.Handler // learns a label at once; nil if the service has no method label
+	learn   rpc.Handler     // learns a label at once; nil if the service has no method label
 
-	learning sync.Mutex     // held by learnExpired
+	stopTasks []func() // end what Open has started
+
+	learning waitlock.Mutex // held while predictions are learned or moved
 	warned   bool           // whether one-sided labels have been logged; only the goroutine of Start uses it
 	refusals rate.Sometimes // limits the warnings about predictions that the model refuses
+	failures rate.Sometimes // limits those about the disk
 }
 
 // New returns a service for a server that has no engine yet. Attach must follow before the server executes calls.
 func New(server Server) *Service {
-	return &Service{server: server, refusals: rate.Sometimes{Interval: time.Minute}}
+	return &Service{server: server, refusals: rate.Sometimes{Interval: time.Minute}, failures: rate.Sometimes{Interval: time.Minute}}
 }
 
-// Attach gives the service the predictions of the server's engine, and the journal of its model.
-func (s *Service) Attach(can capability.Set, journal replica.Journal) {
+// Attach gives the service the predictions of the server's engine.
+func (s *Service) Attach(can capability.Set) {
 	s.store = can.Waiting
 	s.resumer = can.Resumer
-	s.journal = journal
 }
 
 // waitingDir is the folder of a state directory that has the waiting predictions.
@@ -87,6 +92,9 @@ func (s *Service) Open(ctx context.Context, state string, isDefault bool) error 
 	if cluster != nil {
 		s.store.SetMember(cluster.Member.Server().ID)
 	}
+	if s.server.Hasty {
+		s.store.SetHasty()
+	}
 	if err := s.store.Open(filepath.Join(state, waitingDir), s.server.Log); err != nil {
 		return err
 	}
@@ -97,6 +105,7 @@ func (s *Service) Open(ctx context.Context, state string, isDefault bool) error 
 	if cluster != nil && isDefault {
 		s.claim(ctx, state)
 	}
+	s.stopTasks = append(s.stopTasks, wait.Go(context.Background(), s.syncRegularly))
 	return nil
 }
 
@@ -104,6 +113,9 @@ func (s *Service) Open(ctx context.Context, state string, isDefault bool) error 
 func (s *Service) Close() error {
 	if s.store == nil {
 		return nil
+	}
+	for _, stop := range s.stopTasks {
+		stop()
 	}
 	return s.store.Close()
 }
