@@ -153,6 +153,7 @@ const (
 	callConnection = iota
 	probeConnection
 	copyConnection
+	mirrorConnection
 	numPeerConnections
 )
 

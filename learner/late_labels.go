@@ -7,6 +7,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wire/issuer"
 	"github.com/jubatus/jubatus-go/learner/durable"
 	"github.com/jubatus/jubatus-go/learner/internal/node/latelabel"
+	"github.com/jubatus/jubatus-go/learner/internal/node/mirroring"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
@@ -27,6 +28,14 @@ func (n *Node) setUpLateLabelService() {
 				return c.pool.Call(ctx, addr, 0, method, params)
 			},
 		}
+		server.Cluster.Mirroring = &mirroring.Server{
+			Member: c.member, Life: n.life, Holders: c.holders, Log: n.log,
+			Epoch: func() uint64 { return n.replica.Current().Clears },
+			Call: func(ctx context.Context, addr string, argument []byte) error {
+				_, err := c.callOn(ctx, mirrorConnection, addr, mirroring.Method, [][]byte{argument})
+				return err
+			},
+		}
 	}
 	n.lateLabels = latelabel.New(server)
 
@@ -41,6 +50,7 @@ func (n *Node) setUpLateLabelService() {
 		// A stopping server passes its waiting predictions on with this method. Count each call as an update, so that
 		// this node, if it is stopping too, either refuses the predictions or passes them on in turn.
 		n.server.HandleUnbounded(latelabel.MethodInherit, n.callTracker.countAsUpdate(n.lateLabels.HandleInherit))
+		n.server.HandleUnbounded(mirroring.Method, n.lateLabels.HandleMirror)
 		n.server.HandleUnbounded(issuer.MethodHandOver, n.lateLabels.HandleHandOver)
 	}
 }

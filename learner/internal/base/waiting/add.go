@@ -45,6 +45,9 @@ func (s *Store) addGroup(g *group) {
 		g.entries[i].At = now
 	}
 	s.add(g.entries, now, s.timeout)
+	for _, e := range g.entries {
+		s.feed.add(e.key, e.Entry)
+	}
 	s.drop(now - int64(s.timeout))
 	g.server = s.server
 }

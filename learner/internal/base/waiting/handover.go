@@ -67,13 +67,8 @@ func (s *Store) handOverBatch(c *cursor, send func([]byte) error) error {
 // nextBatch returns the next entries at c with their keys. Those in memory must be removed before the next call.
 func (s *Store) nextBatch(c *cursor) (keys []Key, batch []byte) {
 	add := func(key Key, e Entry) {
-		if c.shelf != &s.late.labels {
-			if label := s.labelOf(key); label != nil {
-				batch = appendEntry(batch, key, labelEntry(key, e, label))
-			}
-		}
 		keys = append(keys, key)
-		batch = appendEntry(batch, key, e)
+		batch = s.appendWithLabel(batch, c.shelf, key, e)
 	}
 
 	for key, e := range c.shelf.disk.from(c.position) {
@@ -88,6 +83,16 @@ func (s *Store) nextBatch(c *cursor) (keys []Key, batch []byte) {
 		add(x.key, x.Entry)
 	}
 	return keys, batch
+}
+
+// appendWithLabel appends an entry of a shelf to a batch, after its label if it has one.
+func (s *Store) appendWithLabel(batch []byte, from *shelf, key Key, e Entry) []byte {
+	if from != &s.late.labels {
+		if label := s.labelOf(key); label != nil {
+			batch = appendEntry(batch, key, labelEntry(key, e, label))
+		}
+	}
+	return appendEntry(batch, key, e)
 }
 
 // appendEntry appends [secret, time, settled, datum, answer]. A batch is a sequence of these.
@@ -121,6 +126,11 @@ func (s *Store) Inherit(batch []byte) error {
 	defer wait.Wake(s.added)
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	return s.inherit(batch, 0)
+}
+
+// inherit is Inherit for a batch from a store whose clock is behind by some nanoseconds.
+func (s *Store) inherit(batch []byte, behind int64) error {
 	now := s.now().UnixNano()
 	for r := mpack.NewReader(batch); r.Len() > 0; {
 		key, e, err := readEntry(&r)
@@ -131,8 +141,9 @@ func (s *Store) Inherit(batch []byte) error {
 		if !s.keeps && isLabel(e) { // the choice of a bandit may lack a datum, too
 			to, latest = &s.late.labels, now+int64(discardGrace)
 		}
-		e.At = min(e.At, latest) // an entry from the future would hold up all later ones
+		e.At = min(e.At+behind, latest) // an entry from the future would hold up all later ones
 		to.adopt(key, e, now, s.timeout)
+		s.feed.add(key, e)
 	}
 	s.drop(s.oldest())
 	s.revision.Add(1)

@@ -87,7 +87,15 @@ func (s *Store) Mark(out []byte, id string, label []byte) ([]byte, error) {
 	// The label is in another file, which may refuse or lose it. So the prediction records that it needs no default.
 	s.find(id, never, settled)
 	s.revision.Add(1)
-	return out, s.keepLabel(key, labelEntry(key, e, label), now)
+	mark := labelEntry(key, e, label)
+	if err := s.keepLabel(key, mark, now); err != nil {
+		return out, err
+	}
+
+	// A mirror lacks a prediction that is only in memory and older than its feed.
+	s.feed.add(key, mark)
+	s.feed.add(key, e)
+	return out, nil
 }
 
 // errNoRoom is the error for a label that would not survive a restart.
@@ -126,6 +134,7 @@ func (s *Store) Discard(attempts []attemptid.ID) {
 		key := recordKey(0, uint64(attempt))
 		mark := labelEntry(key, Entry{At: now.Add(discardGrace).UnixNano()}, []byte(noLabel))
 		s.late.labels.adopt(key, mark, now.UnixNano(), s.timeout)
+		s.feed.add(key, mark)
 	}
 }
 
@@ -159,6 +168,8 @@ const maxLessons = 256
 
 // Due returns the oldest predictions that have expired, or for which the store has no room. It returns the same ones until
 // Finish is called. Only one goroutine may use these two methods.
+//
+// For a mirror, these predictions end now. The model must learn them only after the mirror has followed.
 func (s *Store) Due() (lessons []Lesson) {
 	s.moving.RLock()
 	defer s.moving.RUnlock()
@@ -168,19 +179,26 @@ func (s *Store) Due() (lessons []Lesson) {
 	due := s.dueEntries()
 	if len(due) == 0 {
 		s.late.learning = nil
-		s.late.labels.drop(s.oldest()-int64(s.timeout), new(losses)) // those whose predictions are gone
+		s.dropOldLabels()
 		return nil
 	}
 
 	learning := map[uint64]string{}
 	for _, e := range due {
 		l := s.lessonOf(e)
+		if _, earlier := s.late.learning[e.key.secret()]; !earlier {
+			s.feed.end(e.key)
+			s.revision.Add(1)
+		}
 		learning[e.key.secret()] = l.ID
 		lessons = append(lessons, l)
 	}
 	s.late.learning = learning
 	return lessons
 }
+
+// dropOldLabels removes the labels whose predictions are gone. No prediction may be overdue.
+func (s *Store) dropOldLabels() { s.late.labels.drop(s.oldest()-int64(s.timeout), new(losses)) }
 
 // dueEntries returns the next predictions to learn. Without a default label, all with labels are due, and only their keys
 // are valid.

@@ -61,7 +61,7 @@ type Resumer interface {
 type Entry struct {
 	Data, Answer []byte
 	At           int64 // when the answer was given, in nanoseconds since 1970 by the present wall clock
-	Settled      bool  // whether Settle was called
+	Settled      bool  // whether Settle was called, or the entry must not get the default label
 	Inherited    bool  // whether another store has issued its id
 }
 
@@ -84,6 +84,9 @@ type Store struct {
 	copies    shelf // of a challenger: its answers to the predictions of the current model
 	lost      losses
 	late      late
+	feed      feed
+
+	mirrors mirrors
 
 	preserving atomic.Bool
 	wasCrowded atomic.Bool   // the latest result of Crowded
@@ -112,6 +115,7 @@ func New(server string, now func() time.Time, timeout time.Duration, keeps bool)
 	s.copies.disk.indexed = true
 	s.late.labels.disk.indexed = true
 
+	s.feed.changed = make(chan struct{}, 1)
 	s.dirtied = make(chan struct{}, 1)
 	for _, x := range s.shelves() {
 		x.disk.dirtied = s.dirtied
@@ -181,7 +185,7 @@ func (s *Store) Open(dir string, log *slog.Logger) error {
 
 // Close writes all entries to the disk. The store then only has those in memory.
 func (s *Store) Close() error {
-	err := s.Sync()
+	err := errors.Join(s.closeMirrors(), s.Sync())
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return errors.Join(err, s.close())
@@ -231,6 +235,7 @@ func (s *Store) Take(id string) (Entry, error) {
 	if e, ok := s.find(id, oldest, to); ok {
 		if to == taken {
 			s.ending()
+			s.feed.end(KeyOf(id))
 		}
 		return e, nil
 	}
@@ -281,10 +286,12 @@ func (s *Store) Clear() {
 		return
 	}
 
+	s.clearMirrors() // first, so that none is taken over afterwards
 	s.mu.Lock()
 	for _, x := range s.shelves() {
 		x.clear()
 	}
+	s.feed.close()
 	s.late.seen = labelsSeen{}
 	log := s.disk.log
 	s.mu.Unlock()

@@ -2,6 +2,7 @@ package latelabel
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 	"time"
@@ -12,20 +13,21 @@ import (
 
 // This file makes changes of the waiting predictions as safe as those of the model.
 
-// Commit calls Server.Commit. Meanwhile, it commits the labels that the server has received.
+// Commit calls Server.Commit. Meanwhile, it commits the labels that the server has received, on its disk and in its mirror.
 func (s *Service) Commit() error {
-	if s.store == nil || s.store.Committed() {
-		return s.server.Commit()
-	}
-
-	var stored error
+	var stored, mirrored error
 	var others sync.WaitGroup
-	others.Go(func() { stored = s.store.Commit() })
+	if s.store != nil && !s.store.Committed() {
+		others.Go(func() { stored = s.store.Commit() })
+	}
+	if owner := s.owner.Load(); owner != nil && !owner.Committed() {
+		others.Go(func() { mirrored = owner.Commit() })
+	}
 	err := s.server.Commit()
 	others.Wait()
 
-	if err == nil && stored != nil {
-		return fmt.Errorf("%w: %w", outcome.NotLearning, stored)
+	if failure := errors.Join(stored, mirrored); err == nil && failure != nil {
+		return fmt.Errorf("%w: %w", outcome.NotLearning, failure)
 	}
 	return err
 }

@@ -86,7 +86,7 @@ func (s *Service) Bequeath(ctx context.Context) error {
 
 // handOver moves all predictions to one active server of a cluster, or to further servers if that one refuses them.
 func (s *Service) handOver(ctx context.Context, cluster string) error {
-	if s.store == nil || s.store.Size() == 0 {
+	if s.store == nil {
 		return nil
 	}
 
@@ -95,6 +95,19 @@ func (s *Service) handOver(ctx context.Context, cluster string) error {
 		return err
 	}
 	defer s.learning.Unlock()
+
+	move := func() error { return s.move(ctx, cluster) }
+	if owner := s.owner.Load(); owner != nil {
+		return owner.WithoutMirror(ctx, move)
+	}
+	return move()
+}
+
+// move is handOver without its precautions.
+func (s *Service) move(ctx context.Context, cluster string) error {
+	if s.store.Size() == 0 {
+		return nil
+	}
 
 	self := s.server.Cluster.Member
 	heirs, err := coord.FetchNodes(ctx, self.Store.Coordinator, coord.ActivesPath(self.Store.Type, cluster))

@@ -120,12 +120,14 @@ func (s *Service) LearnBeforeCalls(_ *service.Method, next rpc.Handler) rpc.Hand
 
 // learnExpired learns the predictions that are due, for as long as the server accepts updates.
 func (s *Service) learnExpired(ctx context.Context) {
-	s.learning.Lock()
+	if s.learning.LockContext(ctx) != nil {
+		return
+	}
 	defer s.learning.Unlock()
 
 	for ctx.Err() == nil && s.server.Life.State().Phase == lifecycle.Serving {
 		due := s.store.Due()
-		if len(due) == 0 || !s.learnLessons(ctx, due) {
+		if len(due) == 0 || !s.release(ctx) || !s.learnLessons(ctx, due) {
 			return
 		}
 	}

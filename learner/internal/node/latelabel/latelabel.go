@@ -6,6 +6,7 @@ import (
 	"context"
 	"log/slog"
 	"path/filepath"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/time/rate"
@@ -17,6 +18,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/internal/node/capability"
 	"github.com/jubatus/jubatus-go/learner/internal/node/lifecycle"
 	"github.com/jubatus/jubatus-go/learner/internal/node/member"
+	"github.com/jubatus/jubatus-go/learner/internal/node/mirroring"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
 )
@@ -43,6 +45,9 @@ type Cluster struct {
 	Wanted  bool          // whether the cluster serves a wanted model, which can have a second cluster
 	Timeout time.Duration // for a call of the coordination service
 
+	// Mirroring is for second copies of the predictions. There are none if it is nil.
+	Mirroring *mirroring.Server
+
 	// Ready returns an error if the server should receive no calls.
 	Ready func() error
 	// Call calls a method of another server.
@@ -60,7 +65,10 @@ type Service struct {
 	resumer waiting.Resumer // nil unless the engine must know which predictions were restored
 	learn   rpc.Handler     // learns a label at once; nil if the service has no method label
 
-	stopTasks []func() // end what Open has started
+	// These fields are set by Open. The first two stay nil unless the predictions are mirrored.
+	owner     atomic.Pointer[mirroring.Owner]
+	holder    atomic.Pointer[mirroring.Holder]
+	stopTasks []func()
 
 	learning waitlock.Mutex // held while predictions are learned or moved
 	warned   bool           // whether one-sided labels have been logged; only the goroutine of Start uses it
@@ -102,11 +110,20 @@ func (s *Service) Open(ctx context.Context, state string, isDefault bool) error 
 		s.resumer.Resume()
 	}
 
+	// This comes before the claim, because it may drop all predictions in the store.
+	if err := s.openMirrors(ctx); err != nil {
+		return err
+	}
 	if cluster != nil && isDefault {
 		s.claim(ctx, state)
 	}
-	s.stopTasks = append(s.stopTasks, wait.Go(context.Background(), s.syncRegularly))
+	s.startTask(s.syncRegularly)
 	return nil
+}
+
+// startTask runs a function until Close.
+func (s *Service) startTask(run func(context.Context)) {
+	s.stopTasks = append(s.stopTasks, wait.Go(context.Background(), run))
 }
 
 // Close writes the predictions to the state directory, if there is one.
