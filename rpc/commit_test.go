@@ -36,7 +36,8 @@ func testCommit(t *testing.T) {
 	changes := 0 // of the only connection that makes them
 	s.Handle("change", func(ctx context.Context, req *Request, out []byte) ([]byte, error) {
 		changes++
-		req.Commit()
+		copied := *req // as for a handler that gets other arguments
+		copied.Commit()
 		return echo(ctx, req, out)
 	})
 	s.Handle("echo", echo)

@@ -49,6 +49,9 @@ type conn struct {
 
 	// out holds the replies that have not been written.
 	out []byte
+	// callNeedsCommit is set once the handler of the current call has called Request.Commit.
+	callNeedsCommit bool
+
 	// uncommittedBytes is above 0 if Options.Commit must be called before out is written; see replyBatch.
 	uncommittedBytes int
 	commits          commitQueue
@@ -317,8 +320,8 @@ func (c *conn) dispatch() {
 	} else {
 		c.restartIdleTimeout(c.cachedNow)
 	}
-	if c.req.needsCommit {
-		c.req.needsCommit = false
+	if c.callNeedsCommit {
+		c.callNeedsCommit = false
 		c.holdReply(start)
 	}
 	if c.req.attached != nil {

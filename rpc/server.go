@@ -53,9 +53,6 @@ type Request struct {
 
 	conn     *conn
 	attached *attachedBody
-
-	// needsCommit is set once the handler has called Commit.
-	needsCommit bool
 }
 
 // relayBit is set in the request ids of calls that a proxy or a server forwards. Marking calls in this way needs no
@@ -67,8 +64,12 @@ const relayBit = 1 << 31
 // The answer is only a guess, because it relies on a bit of the request id that any client could set.
 func (r *Request) Relayed() bool { return r.ID&relayBit != 0 }
 
-// Commit makes the server call Options.Commit before it sends the reply.
-func (r *Request) Commit() { r.needsCommit = true }
+// Commit makes the server call Options.Commit before it sends the reply. It also works on a copy of the request.
+func (r *Request) Commit() {
+	if r.conn != nil {
+		r.conn.callNeedsCommit = true
+	}
+}
 
 // Handler executes a call: it appends the result, exactly one MessagePack
 // object, to out and returns the extended slice. It must neither change nor
