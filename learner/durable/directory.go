@@ -60,7 +60,11 @@ func (d *stateDirectory) createAndLock() (err error) {
 		return fmt.Errorf("lock the state directory: %w", err)
 	}
 	if d.Default && readClusterID(d.Dir) != d.ID {
-		if err := os.WriteFile(d.lock.Name(), []byte(d.ID), files.Private); err != nil {
+		err := os.WriteFile(d.lock.Name(), []byte(d.ID), files.Private)
+		if err == nil {
+			err = files.Sync(d.lock)
+		}
+		if err != nil {
 			return errors.Join(fmt.Errorf("lock the state directory: %w", err), d.lock.Close())
 		}
 	}
