@@ -161,3 +161,26 @@ func TestOldestRemovalsAreForgotten(t *testing.T) {
 		t.Errorf("%d removals remain; the first is %v, and the last %v", len(r.byKey), first, last)
 	}
 }
+
+// A server that has stood in for an owner must keep its copy until both owners have all of it.
+func TestOnlySurplusCopiesAreDropped(t *testing.T) {
+	first, second := engine.Peer{ID: "first"}, engine.Peer{ID: "second"}
+	part := keyCopy{key: "k", stamped: []stampedValue{{stamp{1, 1}, 1}}}
+	whole := keyCopy{key: "k", stamped: []stampedValue{{stamp{1, 1}, 1}, {stamp{2, 2}, 2}}}
+	x := collection{perKey: newNode(t, fourValues).Engine.(*perKey), releasing: true}
+
+	for name, test := range map[string]struct {
+		own     keyCopy
+		fetched map[engine.Peer]keyCopy
+		kept    bool
+	}{
+		"both have it":    {whole, map[engine.Peer]keyCopy{first: whole, second: whole}, false},
+		"both have more":  {part, map[engine.Peer]keyCopy{first: whole, second: whole}, false},
+		"one has less":    {whole, map[engine.Peer]keyCopy{first: whole, second: part}, true},
+		"one has nothing": {part, map[engine.Peer]keyCopy{first: whole}, true},
+	} {
+		if got := x.resolve(test.own, []engine.Peer{first, second}, test.fetched); got.hasValues() != test.kept {
+			t.Errorf("%s: the copy becomes %v", name, got)
+		}
+	}
+}
