@@ -135,6 +135,11 @@ func (s *schedule) compare() {
 			}
 		}
 	}
+
+	// Only a MIX brings the copies of a lost server's updates, and the remaining servers can agree while MIX pauses.
+	if s.lost && s.log.has("waiting for servers to be registered again") {
+		time.Sleep(mixPause)
+	}
 	counts, servers := s.agreement()
 	if counts == nil && s.lost {
 		s.note("accept the loss")
