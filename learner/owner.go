@@ -29,7 +29,7 @@ func (n *Node) newHandover() *handover.Handover {
 	}
 	var doubles func() bool
 	if n.service.Doubles() {
-		doubles = func() bool { return n.replica.Rejoin.Compare != nil }
+		doubles = func() bool { return n.capabilities.Collector != nil }
 		n.tally.ringCopies = c.Copies
 	}
 	return handover.New(handover.Server{
@@ -57,6 +57,11 @@ func (n *Node) fetchMissingDataFromPeers(ctx context.Context) error {
 	// nothing to fetch.
 	if n.replica.Rejoin.Compare != nil {
 		if err := n.tryCompareWithOwners(ctx); err != nil {
+			return err
+		}
+	}
+	if collector := n.capabilities.Collector; collector != nil {
+		if err := n.runHandlerAsInternalCall(ctx, collector.Collect); err != nil {
 			return err
 		}
 	}

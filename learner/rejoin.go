@@ -17,10 +17,6 @@ import (
 
 // mustCompareDataOnRejoin reports whether the node must compare its data with other nodes' before it answers.
 func (n *Node) mustCompareDataOnRejoin() bool {
-	// Such a service has second copies only on a recorded ring, whose handover compares them.
-	if n.service.Doubles() {
-		return false
-	}
 	return n.replica.Rejoin.Compare != nil && (n.durable != nil || n.mustFetchRowsFromPeers())
 }
 

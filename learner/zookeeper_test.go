@@ -290,3 +290,17 @@ func TestPartialSecondCopyIsRepaired(t *testing.T) {
 		}
 	})
 }
+
+func TestStatDropsWhatWasClearedWhileItWasAway(t *testing.T) {
+	simulateUnmanaged(t, "stat", `{"edition": 2, "window_size": 100}`, func(t *testing.T, c *unmanagedCluster) {
+		dir := t.TempDir()
+		a, b := c.start(1, dir), c.start(2, "")
+		a.must(t, "push", "", "key", 1.0)
+		a.stop(t)
+		b.must(t, "clear", "")
+
+		a = c.start(1, dir)
+		a.must(t, "push", "", "key", 2.0)
+		a.expectSum(t, 2.0)
+	})
+}

@@ -25,6 +25,13 @@ type Returner interface {
 	Return(c *Call) error
 }
 
+// Collector is an Engine whose nodes store data for each other only if the ring in their cluster's manifest has two
+// copies. In other clusters, it is unlike a Returner: nothing repairs its data, or tells it that it has missed a clear.
+type Collector interface {
+	// Collect fetches the data of this node's keys from the other nodes. c is as for Returner.Return.
+	Collect(c *Call) error
+}
+
 // Home is an Engine with data that MIX does not share, such as rows that only their owners store. It lets the node keep
 // these data when it loads a peer's model.
 type Home interface {

@@ -25,6 +25,7 @@ var optional = []reflect.Type{
 	reflect.TypeFor[engine.Pusher](),
 	reflect.TypeFor[engine.Requeuer](),
 	reflect.TypeFor[engine.Returner](),
+	reflect.TypeFor[engine.Collector](),
 	reflect.TypeFor[engine.Stateful](),
 }
 
@@ -91,7 +92,7 @@ func TestOptionalInterfaces(t *testing.T) {
 		{"regression/(cosine|euclidean)", "Evaluated Stateful [Requeuer] [Pusher Requeuer] [Requeuer]"},
 		{"regression/nn_", "Evaluated Stateful [Pusher Requeuer] [Pusher Requeuer] [Requeuer]"},
 		{"regression/", "Evaluated Stateful [Compact Requeuer] [Requeuer]"},
-		{"stat/keys", "Keeper Returner []"},
+		{"stat/keys", "Keeper Collector []"},
 		{"stat/", "Keeper []"},
 		{"weight/", "[Requeuer]"},
 	}

@@ -41,7 +41,7 @@ type digests map[string]uint64
 
 type other = engine.Other[digests]
 
-// collection is the state of a call of Return.
+// collection is the state of a call of Collect.
 type collection struct {
 	*perKey
 	call   *engine.Call
@@ -55,8 +55,8 @@ type collection struct {
 	releasing bool
 }
 
-// Return implements engine.Returner.
-func (s *perKey) Return(c *engine.Call) error {
+// Collect implements engine.Collector.
+func (s *perKey) Collect(c *engine.Call) error {
 	ring := owning.Doubled(s.env.Peers)
 	if ring == nil {
 		return nil

@@ -142,8 +142,11 @@ func (e *unpacked) findsStrays() bool {
 	if e == nil {
 		return false
 	}
-	_, finds := e.Engine.(engine.Returner)
-	return finds
+	switch e.Engine.(type) {
+	case engine.Returner, engine.Collector:
+		return true
+	}
+	return false
 }
 
 // add gives the engine the model in a file.

@@ -12,6 +12,7 @@ import (
 // value is that of a node without an engine.
 type Set struct {
 	Bounded   bounded.Engine
+	Collector engine.Collector
 	Counter   Counter
 	Coverer   Coverer
 	Dropper   Dropper
@@ -33,6 +34,7 @@ type Set struct {
 func Of(e engine.Engine) Set {
 	var s Set
 	s.Bounded, _ = e.(bounded.Engine)
+	s.Collector, _ = e.(engine.Collector)
 	s.Counter, _ = e.(Counter)
 	s.Coverer, _ = e.(Coverer)
 	s.Dropper, _ = e.(Dropper)
