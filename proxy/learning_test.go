@@ -445,7 +445,9 @@ func TestQueriesAvoidALongUpdate(t *testing.T) {
 		trainer := m.connections(1)
 		defer wait.Go(t.Context(), func(context.Context) { m.repeat("train", 3*time.Second, 0, trainer...) })()
 
-		time.Sleep(time.Second)
+		// Ask in the middle of the fourth update. A server's first sample of its traffic forgets all earlier calls, so the
+		// second one is empty if it precedes the third update, which begins at the same instant.
+		time.Sleep(1400 * time.Millisecond)
 		answers(t, m.client, time.Millisecond, "classify", "c", []any{})
 		m.expect("classify", 1)
 	})
