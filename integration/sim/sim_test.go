@@ -22,6 +22,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/integration/race"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
 )
@@ -160,6 +161,7 @@ func (s *schedule) compare() {
 	s.report("all servers", s.oracle.judge(counts, &interval{begin: time.Now()}, true))
 	// The keys of a lost disk get their second copy again when its server is forgotten, as the manual demands.
 	if s.lost && s.engine.keyed && len(s.absent) == 0 {
+		time.Sleep(coordtest.FakeTimeout) // only a server without a session is away
 		s.forgetAway()
 	}
 	s.spare = servers > 1 && !s.filled && len(s.absent) == 0
