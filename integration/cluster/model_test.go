@@ -79,7 +79,8 @@ func TestGateway(t *testing.T) {
 	s := harness.StartLocalMachine(t)
 	harness.ExpectOutput(t, 0, "no models yet", "model", "list")
 	harness.ExpectOutput(t, 0, "mail answers", "model", "create", "mail", "--type", "classifier")
-	harness.ExpectOutput(t, 0, "load answers", "model", "create", "load", "--type", "stat")
+	window := harness.WriteFile(t, "stat.json", `{"window_size": 8}`) // edition 1, whose values stay on one server
+	harness.ExpectOutput(t, 0, "load answers", "model", "create", "load", "--type", "stat", "--config", window)
 	s.Answers(t, "/v1/load/push", `["cpu", 2]`, 200, "true")
 	for part, args := range map[string]string{
 		"model with the name mail already": "model create mail --type stat",
@@ -103,7 +104,6 @@ func TestGateway(t *testing.T) {
 	s.Answers(t, "/v1/load/get_labels", "", 404, "unknown_method")
 	s.Answers(t, "/openapi.json?name=load", "", 200, "/v1/{name}/stddev")
 
-	window := harness.WriteFile(t, "stat.json", `{"window_size": 8}`)
 	harness.ExpectOutput(t, 0, "", "jubaconfig", "-c", "write", "-t", "stat", "-n", "mail", "-f", window)
 	harness.ExpectOutput(t, 0, "ok", "jubactl", "-c", "start", "-s", "jubastat", "-t", "stat", "-n", "mail")
 	poll.Until(t, "the cluster of jubactl answers", func() bool { status, _ := s.Request("/v1/stat/mail/push", `["a", 1]`); return status == 200 })

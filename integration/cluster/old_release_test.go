@@ -120,6 +120,7 @@ func TestNodesWaitBesideAnOldMachine(t *testing.T) {
 	poll.Until(t, "the agent and the server wait", func() bool {
 		return strings.Count(restarted.Out.String(), "cannot start yet: "+oldRefusal) == 2
 	})
+	poll.Until(t, "the gateway listens", func() bool { status, _ := node.Request("/readyz", ""); return status != 0 })
 	node.Answers(t, "/readyz", "", http.StatusServiceUnavailable, oldRefusal)
 	harness.ExpectOutput(t, 1, oldRefusal, "health", node.Agent)
 	if diff := cmp.Diff(before, contentsOf(t, states)); diff != "" {
