@@ -34,10 +34,25 @@ func TestSpelling(t *testing.T) {
 	}
 }
 
+func TestUndeclaredUnits(t *testing.T) {
+	for _, test := range []struct {
+		unit, text string
+		want       float64
+	}{
+		{"", "64%", 0.64}, {"%", "64%", 64}, {"kg", "64%", 0},
+		{"", "$1,422.20", 1422.2}, {"", "5 EUR", 5}, {"€", "$5", 0}, {"", "5 kg", 0}, {"", "5K", 0},
+	} {
+		s := Spelling{Unit: test.unit}
+		if got, ok := s.Number([]byte(test.text)); got != test.want || ok != (test.want != 0) {
+			t.Errorf("%+v: %v, %t", test, got, ok)
+		}
+	}
+}
+
 func FuzzSpelling(f *testing.F) {
 	f.Add("($1 200,5)", "$", uint8(1))
 	f.Fuzz(func(t *testing.T, text, unit string, notation uint8) {
-		s := Spelling{Notation: Notation(notation % 3), Unit: unit}
+		s := Spelling{Notation: Notation(notation % 4), Unit: unit}
 		if x, _ := s.Number([]byte(text)); x-x != 0 {
 			t.Errorf("%q is %v", text, x)
 		}

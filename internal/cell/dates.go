@@ -19,7 +19,7 @@ const (
 	MonthFirst              // 12/31/2024
 	YearFirst               // 2024/12/31, and the number 20241231
 	Excel                   // 45657.5, in days since the end of 1899
-	Period                  // 2024-12, 2024Q4 and 2024, each as its first day
+	Period                  // 2024-12, Dec-24, 2024Q4, 2024-W52 and 2024, each as its first day
 )
 
 var dateNotationNames = [...]string{"", "dmy", "mdy", "ymd", "excel", "period"}
@@ -109,6 +109,17 @@ type DateField struct {
 // centuryPivot is the first two-digit year that belongs to the 20th century, as in POSIX.
 const centuryPivot = 69
 
+// asYear returns the year that a field of two or four digits stands for.
+func (f DateField) asYear() (int, bool) {
+	switch {
+	case f.Digits == 2 && f.Value < centuryPivot:
+		return 2000 + f.Value, true
+	case f.Digits == 2:
+		return 1900 + f.Value, true
+	}
+	return f.Value, f.Digits == 4
+}
+
 // Day returns the midnight in UTC of the date in a column with a notation, if that day exists.
 func (d *WrittenDate) Day(n DateNotation) (time.Time, bool) {
 	var year, month, day DateField
@@ -123,16 +134,12 @@ func (d *WrittenDate) Day(n DateNotation) (time.Time, bool) {
 		return time.Time{}, false
 	}
 
-	switch {
-	case year.Digits == 2 && year.Value < centuryPivot:
-		year.Value += 2000
-	case year.Digits == 2:
-		year.Value += 1900
-	case year.Digits != 4:
+	fullYear, ok := year.asYear()
+	if !ok {
 		return time.Time{}, false
 	}
 
-	t := time.Date(year.Value, time.Month(month.Value), day.Value, 0, 0, 0, 0, time.UTC)
+	t := time.Date(fullYear, time.Month(month.Value), day.Value, 0, 0, 0, 0, time.UTC)
 	short := day.Digits > 0 && day.Digits <= 2 && month.Digits <= 2
 	return t, short && int(t.Month()) == month.Value
 }

@@ -15,9 +15,10 @@ const (
 	Point   Notation = iota // 1234.5
 	Comma                   // 1234,5 or 1.234,5
 	Grouped                 // 1,234.5
+	Clock                   // 14:30 or 14:30:05, in seconds
 )
 
-var notationNames = [...]string{"1234.5", "1.234,5", "1,234.5"}
+var notationNames = [...]string{"1234.5", "1.234,5", "1,234.5", "h:mm:ss"}
 
 // String returns the name of a notation in configurations, which is an example.
 func (n Notation) String() string { return notationNames[n] }
@@ -45,6 +46,8 @@ func (n Notation) Parse(text string) (float64, bool) {
 			return 0, false
 		}
 		return decimal(whole + "." + fraction)
+	case Clock:
+		return clockSeconds(text)
 	default:
 		return decimal(text)
 	}

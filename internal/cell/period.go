@@ -3,13 +3,18 @@ package cell
 import (
 	"fmt"
 	"strings"
+	"time"
 )
 
-// periodToISO returns the first day of a month, a quarter or a year, such as "2020-01", "Q3 2019" or "2020".
+// periodToISO returns the first day of a week, a month, a quarter or a year, such as "2020-01", "Q3 2019" or "2020".
 func periodToISO(text string) (string, bool) {
 	const longest = len("September, 2020")
 	if len(text) > longest {
 		return "", false
+	}
+
+	if day, ok := isoWeek(text); ok {
+		return day.Format(time.DateOnly), true
 	}
 
 	s := dateScanner{text}
@@ -21,7 +26,25 @@ func periodToISO(text string) (string, bool) {
 	return fmt.Sprintf("%d-%02d-01", year, month), true
 }
 
-// IsPeriod reports whether a text is a month or a quarter. Digits alone can be anything, so they do not count.
+// isoWeek returns the Monday of a week such as 2020-W05.
+func isoWeek(text string) (time.Time, bool) {
+	s := dateScanner{text}
+	year := s.number()
+	s.skip("- ")
+	if year.Digits != len("2020") || s.take("W") == "" {
+		return time.Time{}, false
+	}
+	week := s.number().Value
+
+	// The first week is the one with January 4.
+	fourth := time.Date(year.Value, time.January, 4, 0, 0, 0, 0, time.UTC)
+	sinceMonday := (int(fourth.Weekday()) + 6) % 7
+	day := fourth.AddDate(0, 0, 7*(week-1)-sinceMonday)
+	gotYear, gotWeek := day.ISOWeek()
+	return day, s.rest == "" && gotYear == year.Value && gotWeek == week
+}
+
+// IsPeriod reports whether a text is a week, a month or a quarter. Digits alone can be anything, so they do not count.
 func IsPeriod(text string) bool {
 	const shortest = len("2020-1")
 	if len(text) < shortest || !HasDigit(text) || strings.Trim(text, "0123456789.") == "" {
@@ -48,10 +71,12 @@ func (s *dateScanner) period() (year, month int) {
 		return first.Value, s.partOfYear()
 	}
 
+	named := ahead.rest == s.rest && ahead.name(monthNames) > 0
 	month = s.partOfYear()
-	s.skip("-/., ")
-	if last := s.number(); last.Digits == len("2020") {
-		return last.Value, month
+	s.skip("-/., '")
+	last := s.number()
+	if year, ok := last.asYear(); ok && (named || last.Digits == len("2020")) {
+		return year, month
 	}
 	return 0, 0
 }

@@ -103,19 +103,26 @@ func (s *dateScanner) clock(d *WrittenDate) bool {
 		return false
 	}
 
-	s.skip(" \u00a0\u202f")
-	switch half := s.take("am", "a.m.", "pm", "p.m."); {
-	case half == "" && mark == "", half != "" && hour.Value > 12:
+	hours, hasHalf, ok := s.halfOfDay(hour.Value)
+	if !ok || !hasHalf && mark == "" {
 		return false
-	case strings.HasPrefix(half, "a"):
-		hour.Value %= 12
-	case strings.HasPrefix(half, "p"):
-		hour.Value = hour.Value%12 + 12
 	}
 
 	d.hasClock = true
-	d.clock = time.Duration(hour.Value)*time.Hour + past
+	d.clock = time.Duration(hours)*time.Hour + past
 	return d.clock <= 24*time.Hour
+}
+
+// halfOfDay consumes AM or PM if one follows, and returns an hour on the 24-hour clock.
+func (s *dateScanner) halfOfDay(hour int) (hours int, found, ok bool) {
+	s.skip(" \u00a0\u202f")
+	switch s.take("am", "a.m.", "pm", "p.m.") {
+	case "":
+		return hour, false, true
+	case "am", "a.m.":
+		return hour % 12, true, hour <= 12
+	}
+	return hour%12 + 12, true, hour <= 12
 }
 
 // pastHour consumes the minutes and seconds that follow the mark after an hour.

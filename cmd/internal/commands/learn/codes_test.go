@@ -37,16 +37,16 @@ func TestNotationsBesideCodes(t *testing.T) {
 		"versions.csv": responseTimes(versions),
 		"kernels.csv":  repeat("system,at,ms", 60, func(i int) string { return fmt.Sprint("5.15.", 10+i, ",", 1+i%12, "/2/2024,", i%17) }),
 	})
-	for args, wantTimes := range map[string]bool{
-		"versions.csv --dates ymd": true,
-		"versions.csv --time app":  true,
-		"kernels.csv":              false, // The kernels do not prove the order of the dates.
-	} {
+	for _, args := range []string{"versions.csv --dates ymd", "versions.csv --time app"} {
 		resultOf(t, "", strings.Fields(args+" --label ms --linear --out m")...)
 		config, err := os.ReadFile("m.json")
-		if err != nil || strings.Contains(string(config), `"notation"`) != wantTimes {
+		if err != nil || !strings.Contains(string(config), `"notation"`) {
 			t.Errorf("%s: the configuration is %s, %v", args, config, err)
 		}
+	}
+
+	if code, _, stderr := execute("", "kernels.csv", "--label", "ms"); code != 1 || !strings.Contains(stderr, `"at" does not show`) {
+		t.Errorf("the kernels prove the order of the dates: code %d, %s", code, stderr)
 	}
 }
 
@@ -66,14 +66,16 @@ func TestModelOfTimesGetsDatesThatResembleCodes(t *testing.T) {
 
 func TestCodesAreNotTheTimesOfRatings(t *testing.T) {
 	log := func(name string) string {
-		return repeat("user,item,"+name, 400, func(i int) string { return fmt.Sprint("u", i*i%101, ",i", i%23, ",", versions[3-i/100]) })
+		return repeat("user,item,"+name, 400, func(i int) string { return fmt.Sprint("u", i*i%101, ",i", i/20+i%3, ",", versions[3-i/100]) })
 	}
 	folder(t, map[string]string{"codes.csv": log("app"), "dates.csv": log("date")})
 
+	// The versions fall, so the rows are learned in another order if they are times.
+	const options = " --user user --item item --test 20%"
+	byTime := rankingTest(t, "codes.csv --time app"+options)
 	for args, wantTimes := range map[string]bool{"codes.csv": false, "codes.csv --dates ymd": true, "dates.csv": true} {
-		code, stdout, stderr := execute("", strings.Fields(args+" --user user --item item --test 20%")...)
-		if code != 0 || strings.Contains(stdout, "sorted newest first") != wantTimes {
-			t.Errorf("%s: code %d\n%s%s", args, code, stdout, stderr)
+		if got := rankingTest(t, args+options); (got == byTime) != wantTimes {
+			t.Errorf("%s: %+v, and %+v in the order of time", args, got, byTime)
 		}
 	}
 }

@@ -21,10 +21,7 @@ func TestCompactDates(t *testing.T) {
 	})
 
 	for file, areDates := range map[string]bool{"days.csv": true, "minutes.csv": true, "days.jsonl": true, "amounts.csv": false} {
-		p := resultOf(t, "", file, "--label", "sold", "--linear", "--out", "m")
-		if strings.Contains(fmt.Sprint(p.Warnings), "at=ymd") != areDates {
-			t.Errorf("%s: the warnings are %q", file, p.Warnings)
-		}
+		resultOf(t, "", file, "--label", "sold", "--linear", "--out", "m", "--dates", "none")
 
 		// A model that has learned numbers keeps getting them.
 		want, _ := answersTo(t, "m.jubatus "+file)
@@ -32,13 +29,9 @@ func TestCompactDates(t *testing.T) {
 			t.Errorf("%s: --dates changes the answers of a model of numbers", file)
 		}
 
-		resultOf(t, "", file, "--label", "sold", "--linear", "--out", "m", "--dates", "ymd")
+		resultOf(t, "", file, "--label", "sold", "--linear", "--out", "m")
 		if config, err := os.ReadFile("m.json"); err != nil || strings.Contains(string(config), `"ymd"`) != areDates {
 			t.Errorf("%s: the configuration is %s, %v", file, config, err)
 		}
-	}
-
-	if code, _, stderr := execute("", "days.csv", "--label", "sold", "--time", "at"); code == 0 || !strings.Contains(stderr, "--dates ymd") {
-		t.Errorf("code %d, %s", code, stderr)
 	}
 }

@@ -89,17 +89,16 @@ func TestServerReadsTheNotation(t *testing.T) {
 
 func TestDatesThatStayTexts(t *testing.T) {
 	folder(t, map[string]string{
-		"short.csv": loads(40, germanTime), "long.csv": loads(60, germanTime),
+		"long.csv":     loads(60, germanTime),
 		"versions.csv": repeat("v;load", 60, func(i int) string { return fmt.Sprint("1.", 13+i%4, ".10;", i%17) }),
 		"first.json":   `{"method": "adaptive"}`,
 	})
 	for _, test := range [][2]string{
 		{"versions.csv", "--text"},
 		{"long.csv --dates none", "--dates dmy"},
-		{"long.csv --zone none", "--dates dmy"},
 		{"long.csv --config first.json", "2024-05-31"},
-		{"short.csv", "does not prove the order"},
-		{"long.csv --from m.jubatus --dates at=dmy", "have no effect"},
+		{"long.csv --zone none", "--dates dmy"},
+		{"long.csv --from m.jubatus --dates at=dmy", "has no effect"},
 	} {
 		p := resultOf(t, "", strings.Fields(test[0]+" --label load --out m")...)
 		config, err := os.ReadFile("m.json")

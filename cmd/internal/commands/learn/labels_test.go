@@ -52,17 +52,22 @@ func TestBooleanLabels(t *testing.T) {
 func TestDecimalMarkOfAnotherFile(t *testing.T) {
 	point := repeat("x,y", 200, func(i int) string { return fmt.Sprintf("%d.25,%d.5", i*7%40*50, i*7%40*100) })
 	folder(t, map[string]string{"point.csv": point, "comma.csv": strings.NewReplacer(",", ";", ".", ",").Replace(point)})
-	for _, test := range []struct{ model, file, same, warning string }{
-		{"comma", "x,z\n1.125,a\n", "1.1250", "1.125 in the column \"x\" is read as 1.125"},
-		{"comma", "x;z\n1.125;a\n", "1125", ""},
-		{"point", "x;z\n1,125;a\n", "1.1250", "1,125 in the column \"x\" is read as 1.125"},
-		{"point", "x;z\n1.125;a\n", "1.1250", ""},
+	for _, test := range []struct{ model, file, decimal, same string }{
+		{"comma", "x,z\n1.125,a\n", "point", "1.1250"},
+		{"comma", "x;z\n1.125;a\n", "", "1125"},
+		{"point", "x;z\n1,125;a\n", "comma", "1.1250"},
+		{"point", "x;z\n1.125;a\n", "", "1.1250"},
 	} {
 		resultOf(t, "", test.model+".csv", "--label", "y", "--linear")
-		got, stderr := predicted(t, test.file, test.model+".jubatus", "-")
+		code, _, stderr := executeAny(test.file, "predict", test.model+".jubatus", "-")
+		if refused := code == 1 && strings.Contains(stderr, "--decimal"); refused != (test.decimal != "") {
+			t.Errorf("%+v: code %d, %s", test, code, stderr)
+		}
+
+		got, _ := predicted(t, test.file, test.model+".jubatus", "-", "--decimal="+test.decimal)
 		want, _ := predicted(t, `{"x": `+test.same+"}\n", test.model+".jubatus", "-")
-		if !slices.Equal(lastColumn(got, 1), lastColumn(want, 1)) || !strings.Contains(stderr, test.warning) || strings.Contains(stderr, "--decimal") != (test.warning != "") {
-			t.Errorf("%+v: %q, want %q\n%s", test, got, want, stderr)
+		if !slices.Equal(lastColumn(got, 1), lastColumn(want, 1)) {
+			t.Errorf("%+v: %q, want %q", test, got, want)
 		}
 	}
 }

@@ -52,10 +52,10 @@ table:
 
 Texts can also be in a file of fastText, or in a folder for each label.
 
-The label decides what is trained: a classifier for texts and a few integers, and
-otherwise a regression. Every row is predicted before it is learned, so that all of
-them test the model. The result is a model file, its configuration and a picture of
-the learning curve. --type anomaly and --type clustering need no label. A
+The label decides what is trained: a classifier for texts and a few repeated
+integers, and otherwise a regression. Every row is predicted before it is learned, so
+that all of them test the model. The result is a model file, its configuration and a
+picture of the learning curve. --type anomaly and --type clustering need no label. A
 recommender needs --user and --item instead, and --type nearest_neighbor a column of ids.
 
 Ctrl-C ends the input, and keeps what was learned.
@@ -87,6 +87,7 @@ If the labels come later or never, --outcomes joins them from another topic or f
 				&cli.StringFlag{Name: "user", Usage: "the `COLUMN` with a recommender's users"},
 				&cli.StringFlag{Name: "item", Usage: "the `COLUMN` with their items"},
 				&cli.StringFlag{Name: "rating", Usage: "the `COLUMN` with their ratings of these (default: all are 1)"},
+				&cli.StringFlag{Name: "zero", Usage: "what the rating 0 means: dislike, or unrated"},
 				&cli.StringFlag{Name: "id", Usage: "the `COLUMN` with the ids of the rows, for nearest_neighbor (default: id)"},
 				&cli.IntFlag{Name: "clusters", Value: 3, Usage: "how many clusters to find"},
 			}},
@@ -415,6 +416,13 @@ func (r *run) learn(ctx context.Context, existing *estimator.Model) (*report.Rep
 		return nil, err
 	}
 	defer t.Close()
+
+	if again, err := r.needsLabelNA(input, first); err != nil {
+		return nil, err
+	} else if again {
+		r.input.Missing, r.Missing = marksWithoutNA, marksWithoutNA
+		return r.learn(ctx, existing)
+	}
 
 	// Whether all rows of a pipe arrive in time for a server is chance.
 	shuffles := (r.known.Edition >= 3 || r.compare) && !(t.Pipe() && r.addr != "")

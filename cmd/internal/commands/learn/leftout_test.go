@@ -54,10 +54,10 @@ func TestCounterBesideOtherInputs(t *testing.T) {
 		label  func(i int) int
 		warns  bool
 	}{
-		"trend":       {"day", func(i int) int { return 2*i + i*i%13 }, true},
-		"season":      {"day", func(i int) int { return i % 50 }, true},
-		"threshold":   {"day", func(i int) int { return i / 100 }, true},
-		"independent": {"day", func(i int) int { return i * i * i % 101 }, false},
+		"trend":       {"step", func(i int) int { return 2*i + i*i%13 }, true},
+		"season":      {"step", func(i int) int { return i % 50 }, true},
+		"threshold":   {"step", func(i int) int { return i / 100 }, true},
+		"independent": {"step", func(i int) int { return i * i * i % 101 }, false},
 		"named id":    {"id", func(i int) int { return 2 * i }, false},
 	} {
 		folder(t, map[string]string{"t.csv": repeat(test.column+",noise,y", 200, func(i int) string { return fmt.Sprintf("%d,%d,%d", i, i%3, test.label(i)) })})

@@ -82,7 +82,7 @@ func TestJoinFiles(t *testing.T) {
 		"ids.csv --on id --otherwise none":                              {map[string]uint64{"buy": 1, "cart": 1, "none": 198}, "2 joined, 0 early, 0 late, 1 repeated"},
 		"clicks.csv --on id --otherwise no":                             {map[string]uint64{"yes": 50, "no": 150}, "50 events had an outcome"},
 		"clicks.json --on id=view --within 10m --otherwise false":       {map[string]uint64{"true": 25, "false": 175}, "25 events"},
-		"ids.csv --on id --within 10m --otherwise none":                 {map[string]uint64{"buy": 1, "cart": 1, "none": 198}, "--within has no effect"},
+		"ids.csv --on id --within 10m --otherwise none":                 {nil, "--within needs the times of the outcomes"},
 		"twice.csv --on id --within 10m --otherwise no --time at=sent":  {map[string]uint64{"yes": 1, "no": 199}, ""},
 		"twice.csv --on id --within 10m --otherwise no":                 {nil, "several columns have times"},
 		"clicks.json --on id --within 10m --otherwise no":               {nil, `has no id in the column "id"`},

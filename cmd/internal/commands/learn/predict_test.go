@@ -186,19 +186,17 @@ func TestWarnings(t *testing.T) {
 		"word.csv":    rows("x,y", plain) + "many,a\n",
 		"points.csv":  rows("x;y", func(i int) string { return fmt.Sprintf("%d.500;%c", 1+i%7, 'a'+i%2) }),
 		"dates.csv":   rows("d,x,y", func(i int) string { return fmt.Sprintf("%d/5/2024,%s", 1+i%9, plain(i)) }),
-		"labels.csv":  rows("x,y", func(i int) string { return plain(i) + "." }),
-		"columns.csv": rows("z,Y", plain),
+		"labels.csv":  rows("x,y", func(i int) string { return plain(i) + "x" }),
+		"columns.csv": rows("z,x,Y", func(i int) string { return "1," + plain(i) }),
 	})
 	for args, want := range map[string]string{
 		"plain.csv":                    "",
-		"case.csv":                     `"A." (1×), "a" (20×)|` + "\"e\u0301\" (1×, with decomposed characters), \"é\" (1×)",
+		"case.csv":                     "the label e\u0301 stands for",
 		"word.csv":                     `line 42: "many" in the column "x" is no number`,
-		"points.csv":                   `1.500 in the column "x" is read as 1.5. --decimal`,
-		"dates.csv":                    `dates such as "1/5/2024" in the column "d"`,
 		"dates.csv --text d":           "",
 		"points.csv --decimal comma":   "",
-		"plain.csv --test labels.csv":  `labels.csv: 40 rows have labels that never occurred in training, so no answer can be right: "a.", "b."`,
-		"plain.csv --test columns.csv": `lacks columns that the model has learned: "x"|have no effect: "z"`,
+		"plain.csv --test labels.csv":  `labels.csv: 40 rows have labels that never occurred in training, so no answer can be right: "ax", "bx"`,
+		"plain.csv --test columns.csv": `have no effect: "z"`,
 	} {
 		got, parts := resultOf(t, "", strings.Fields(args+" --label y")...).Warnings, strings.FieldsFunc(want, func(r rune) bool { return r == '|' })
 		for i := range max(len(got), len(parts)) {
@@ -229,7 +227,7 @@ func TestPredictWarnsOfSkew(t *testing.T) {
 		{prices("%d"), "", 0},
 		{prices("%d000"), `the column "price": queries have 1,000 to 9,000, examples 1 to 9`, 1},
 		{prices("about %d"), "is no number", 1},
-		{strings.Replace(prices("%d"), "price", "cost", 1), "the file lacks", 1},
+		{repeat("shop", 2000, func(i int) string { return fmt.Sprint("s", i%4) }), "the file lacks", 1},
 	} {
 		_, stderr := predicted(t, c.rows, "a.jubatus", "-")
 		if !strings.Contains(stderr, c.want) || strings.Count(stderr, "price") != c.mentions {

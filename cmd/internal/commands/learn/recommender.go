@@ -29,13 +29,16 @@ var errNoRatings = errors.New("a recommender needs --user COLUMN and --item COLU
 
 // parseRatings reads the options of a recommender, which imply that type.
 func (r *run) parseRatings(c *cli.Context) error {
-	r.ratings = ratings.Columns{User: c.String("user"), Item: c.String("item"), Rating: c.String("rating")}
+	r.ratings = ratings.Columns{User: c.String("user"), Item: c.String("item"), Rating: c.String("rating"), Zero: c.String("zero")}
 	if r.ratings == (ratings.Columns{}) {
 		return nil
 	}
 	r.ratings.Time = c.String("time")
 	if r.Type = cmp.Or(r.Type, recommender); r.Type != recommender {
 		return errors.New("--user, --item and --rating are for --type recommender")
+	}
+	if zero := r.ratings.Zero; zero != "" && zero != ratings.Dislike && zero != ratings.Unrated {
+		return fmt.Errorf("--zero is dislike or unrated, not %q", zero)
 	}
 	for _, flag := range []string{"label", "text", "number", "ignore", "weight", "keep_order", "compare", "linear"} {
 		if c.IsSet(flag) {
@@ -175,6 +178,9 @@ func (r *run) teachRatings(ctx context.Context, p *report.Report, model *estimat
 	bar := progress.New(r.diag, "learning rows", 0)
 	defer bar.Clear()
 	err = rows.Logs(limit, func(l ratings.Log) error {
+		if err := rows.CheckZeros(l); err != nil {
+			return err
+		}
 		if share > 0 {
 			held = l.HoldOut(share, repeats)
 		}

@@ -109,7 +109,7 @@ func TestLearningALogInTheOrderOfTime(t *testing.T) {
 	folder(t, map[string]string{"sorted.csv": newsFile(sorted), "shuffled.csv": newsFile(shuffled), "reversed.csv": newsFile(reversed)})
 
 	const columns = " --user reader --item article --force --out news"
-	for _, args := range []string{"sorted.csv", "shuffled.csv --time time", "reversed.csv --time time"} {
+	for _, args := range []string{"sorted.csv", "shuffled.csv --time time", "reversed.csv --time time", "shuffled.csv", "reversed.csv"} {
 		// Most articles of the last rows did not exist before, so only a test that sees the future finds them.
 		if s := rankingTest(t, args+columns+" --test 40%"); s.Random != "" || s.NDCG > 0.3 {
 			t.Errorf("%s: got %+v", args, s)
@@ -118,11 +118,6 @@ func TestLearningALogInTheOrderOfTime(t *testing.T) {
 		if !regexp.MustCompile("new,a1[0-3]\n").MatchString(stdout) {
 			t.Errorf("%s: a new reader gets %q, want one of the last four of the 14 learned articles", args, stdout)
 		}
-	}
-
-	_, stdout, stderr := execute("", strings.Fields("reversed.csv --test 20%"+columns)...)
-	if !strings.Contains(stdout, "random sample, because the rows are sorted newest first") || !strings.Contains(stderr, "--time sorts them") {
-		t.Errorf("without --time:\n%s%s", stdout, stderr)
 	}
 }
 

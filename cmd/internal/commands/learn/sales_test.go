@@ -67,18 +67,18 @@ func TestPeriodsAreLearnedLikeTheirFirstDays(t *testing.T) {
 	}
 }
 
-func TestUnreadPeriodsGetAWarning(t *testing.T) {
+func TestPeriodsNeedNoOption(t *testing.T) {
 	folder(t, map[string]string{
 		"months.csv": risingSales(1, func(y, m int) string { return fmt.Sprintf("%d-%02d", y, m) }),
 		"years.json": repeat("", 60, func(i int) string { return fmt.Sprintf(`{"when": "%d", "sold": %d.5}`, 2010+i/6, i) }),
 		"plain.csv":  repeat("x,sold", 30, func(i int) string { return fmt.Sprintf("%d,%d.5", i%7, i) }),
 	})
-	for file, advice := range map[string]string{"months.csv": "--dates period", "years.json": "--dates 'when=period'"} {
-		if _, _, said := execute("", file, "--label", "sold"); !strings.Contains(said, advice) {
-			t.Errorf("for %s, learn says %q", file, said)
+	for file, want := range map[string]string{"months.csv": "time, notation: period", "years.json": "category"} {
+		if _, said := learned(t, file, "--label", "sold", "--out", "m"); declarationOf(t, "when") != want || strings.Contains(said, "--dates") {
+			t.Errorf("%s has %s, and learn says %q", file, declarationOf(t, "when"), said)
 		}
-		if _, said := learned(t, file, "--label", "sold", "--text", "when"); strings.Contains(said, "--dates") {
-			t.Errorf("for %s with --text, learn says %q", file, said)
+		if learned(t, file, "--label", "sold", "--out", "m", "--text", "when"); declarationOf(t, "when") != "category" {
+			t.Errorf("%s has %s with --text", file, declarationOf(t, "when"))
 		}
 	}
 	if code, _, said := execute("", "plain.csv", "--label", "sold", "--dates", "period"); code != 1 || !strings.Contains(said, "no column with months") {
@@ -86,32 +86,33 @@ func TestUnreadPeriodsGetAWarning(t *testing.T) {
 	}
 }
 
-func TestIDsGetAWarning(t *testing.T) {
+func TestIDsAreLeftOut(t *testing.T) {
 	unique := func(i int) string { return fmt.Sprint(1000 + 7*i + i%3) }
 	repeated := func(i int) string { return unique(i % 25) }
 	for _, test := range []struct {
 		names string
 		value func(i int) string
-		warns bool
+		isID  bool
 	}{
 		{"CustomerID,customerId,Customer-ID,Customer.Id,ID_cliente,IdKunde,CUSTOMERID,Order No.,InvoiceNo,Customer #", unique, true},
 		{"CustomerID,customer_id", repeated, true},
-		{"Idle,width,Ideal,casino", unique, false},
-		{"paid,phone number", repeated, false},
+		{"Idle,width,Ideal,casino,PAID,votes_no", unique, false},
+		{"paid,phone number,order_number", repeated, false},
 		{"CustomerID", func(i int) string { return unique(i) + ".5" }, false},
 		{"RegionID", func(i int) string { return fmt.Sprint(i % 4) }, false},
 	} {
 		for name := range strings.SplitSeq(test.names, ",") {
 			folder(t, map[string]string{"c.csv": repeat(name+",spent", 60, func(i int) string { return fmt.Sprintf("%s,%d.5", test.value(i), i%9) })})
 			out, said := learned(t, "c.csv", "--type", "clustering")
-			if strings.Contains(said, "add --ignore") != test.warns || strings.Contains(out, "left out") {
+			if strings.Contains(out, "left out: id") != test.isID || said != "" {
 				t.Errorf("for %q, learn says %q:\n%s", name, said, out)
 			}
 		}
 	}
 
-	if _, said := learned(t, "c.csv", "--type", "clustering", "--number", "RegionID"); said != "" {
-		t.Errorf("with --number, learn says %q", said)
+	folder(t, map[string]string{"c.csv": repeat("CustomerID,spent", 60, func(i int) string { return fmt.Sprint(repeated(i), ",", i%9) })})
+	if out, _ := learned(t, "c.csv", "--type", "clustering", "--number", "CustomerID"); strings.Contains(out, "left out") {
+		t.Errorf("with --number:\n%s", out)
 	}
 }
 

@@ -15,7 +15,7 @@ func TestCodesForMissingValues(t *testing.T) {
 		"beside a wide range": {low: 2, step: 15, code: -200, warns: true},
 		"below temperatures":  {low: -20, step: 0.5, code: -99.9, warns: true},
 		"above ages":          {low: 1, step: 1, code: 999, warns: true},
-		"in the label":        {low: 1, step: 1, code: -999, options: "--label x", warns: true},
+		"in the label":        {low: 1, step: 1, code: -999, options: "--label x --missing NA", warns: true},
 		"stated":              {low: 1, step: 1, code: -999, options: "--missing=-999"},
 		"a clipped sensor":    {low: -39, step: 1, code: -40},
 		"a stopped machine":   {low: 3000, step: 1, code: 0},

@@ -12,10 +12,10 @@ import (
 	"github.com/jubatus/jubatus-go/learner/tails"
 )
 
-const (
-	unfollowedSeries = "the server does not learn these rows, so it compares their numbers only with the means of their series, and misses " +
-		"jumps, shifts and gaps. For the scores of add, use a model file, or --learn"
+var errUnfollowedSeries = errors.New("the server does not learn these rows, so it compares their numbers only with the means of their series, " +
+	"and misses jumps, shifts and gaps. To follow the series, use a model file or --learn. To score each row by itself, add --row-by-row")
 
+const (
 	followedSeries     = "Each row continues its series, so a lasting fault raises one alarm. To list all of its rows, add --row_by_row."
 	followedBelowAlarm = "Each row continues its series, so the rows after a fault can reach the threshold, too. To score each by itself, add --row_by_row."
 	legacySeries       = "This is a legacy model, so each row is scored by itself. To follow its series, add --learn."
@@ -52,7 +52,7 @@ func checkScoring(c *cli.Context, m *estimator.Model) error {
 // chooseScoring sets how an anomaly detector is asked. The score of a point depends on those before it, so the private copy of a
 // file with series learns the rows. A server only does that on request. So does a stored model with the status
 // legacy_model, for which docs/engines/anomaly.md promises that each row is scored by itself.
-func (p *prediction) chooseScoring(ctx context.Context, c *cli.Context) (warnings []string) {
+func (p *prediction) chooseScoring(ctx context.Context, c *cli.Context) (warnings []string, err error) {
 	m := p.model
 	m.Scoring.Explain, m.Scoring.Learn = c.Bool("explain"), c.Bool("learn")
 	if c.IsSet("threshold") {
@@ -61,18 +61,20 @@ func (p *prediction) chooseScoring(ctx context.Context, c *cli.Context) (warning
 	}
 
 	if m.Scoring.Explain && !p.known.Reasons {
-		return []string{"only the method tails gives reasons, from edition 2 on"}
+		return []string{"only the method tails gives reasons, from edition 2 on"}, nil
 	}
 	if !p.known.Gaps || m.Scoring.Learn || c.Bool("row_by_row") {
-		return nil
+		return nil, nil
 	}
 
 	status, err := m.DetectorStatus(ctx)
 	switch {
 	case status.Legacy && status.Series:
 		p.summary = legacySeries
-	case m.Remote && (status.Series || err != nil):
-		return []string{unfollowedSeries}
+	case m.Remote && status.Series:
+		return nil, errUnfollowedSeries
+	case m.Remote && err != nil: // a token may not be allowed to ask whether there are series
+		return []string{errUnfollowedSeries.Error()}, nil
 	case status.Series:
 		m.Scoring.Learn = true
 		p.summary = followedSeries
@@ -80,5 +82,5 @@ func (p *prediction) chooseScoring(ctx context.Context, c *cli.Context) (warning
 			p.summary = followedBelowAlarm
 		}
 	}
-	return nil
+	return nil, nil
 }

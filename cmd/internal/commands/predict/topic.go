@@ -81,7 +81,9 @@ func (a *answerer) Connect(ctx context.Context) (p kafka.Plan, err error) {
 		a.user, a.names, err = prepareItems(ctx, a.cli, a.model.Recommender(a.cli.String("name")))
 		p.Required = []string{a.user}
 	} else if a.known, err = knowledge(ctx, a.cli, a.model); err == nil {
-		a.scoring = a.chooseScoring(ctx, a.cli)
+		if a.scoring, err = a.chooseScoring(ctx, a.cli); err != nil && a.rows != nil { // a running consumer goes on
+			a.scoring, err = []string{err.Error()}, nil
+		}
 		if a.summary != "" { // a consumer has no end at which to print it
 			a.scoring = append(a.scoring, a.summary)
 		}
@@ -161,7 +163,7 @@ func (a *answerer) Call(ctx context.Context, _ *positions.Request) ([][]byte, er
 		}
 		a.countBlank(&batch[i], answer)
 		a.sampleRow(&batch[i])
-		objects[i] = a.envelope.answer(objects[i], a.names, a.answerValues(answer))
+		objects[i] = a.envelope.answer(objects[i], a.names, a.answerValues(&batch[i], answer))
 	}
 
 	if a.sample.seen >= skewRecords && time.Since(a.compared) >= skewPeriod {

@@ -135,3 +135,17 @@ func (c calendar) followCalendar() bool {
 	crossesMonths := len(c.values(monthOfEra)) > 1
 	return c.areRegular() && crossesMonths && unlikePatches
 }
+
+// haveYearsForDays reports whether the numbers in months such as Jan-12 are years. Days would begin at 1, or be scattered.
+func (c calendar) haveYearsForDays() bool {
+	const longestMonth, quarters = 31, 4
+	numbers := c.values(func(day time.Time) int { return day.Year() % 100 })
+	low, high := numbers[0], numbers[len(numbers)-1]
+	if low == 0 || high > longestMonth {
+		return true
+	}
+
+	months := len(c.values(monthOfYear))
+	fillYears := 2*len(c) >= months*(high-low+1)
+	return low > 1 && months >= quarters && fillYears
+}

@@ -1,6 +1,7 @@
 package dates
 
 import (
+	"iter"
 	"maps"
 	"regexp"
 	"slices"
@@ -63,9 +64,20 @@ var (
 	codeName  = regexp.MustCompile(`version|(^|[^a-z])(ver|release|revision|rev|build|kernel|firmware|fw|part|lot|batch|sku|serial|account|code|id|no|number|ip|score)s?($|[^a-z])`)
 )
 
+// wordsOf returns the last part of a column's name in lower case, with camel case divided into words.
+func wordsOf(name string) string {
+	return strings.ToLower(wordStart.ReplaceAllString(name[strings.LastIndexByte(name, '/')+1:], "$1 $2"))
+}
+
+// NamesCodes reports whether a column's name is that of codes, such as versions, and not of dates.
+func NamesCodes(name string) bool {
+	words := wordsOf(name)
+	return codeName.MatchString(words) && !dateName.MatchString(words)
+}
+
 // LikeCodes reports whether the values of a column with a name are more likely codes than dates, in every order that they allow.
 func (e *Evidence) LikeCodes(name string) bool {
-	words := strings.ToLower(wordStart.ReplaceAllString(name[strings.LastIndexByte(name, '/')+1:], "$1 $2"))
+	words := wordsOf(name)
 	if e.codes.explicit || e.Count == 0 || dateName.MatchString(words) {
 		return false
 	}
@@ -113,4 +125,27 @@ func (c *codeEvidence) days(order cell.DateNotation) calendar {
 		}
 	}
 	return slices.SortedFunc(maps.Keys(all), time.Time.Compare)
+}
+
+var fullYear = regexp.MustCompile(`\d{4}`)
+
+// ArePeriods reports whether the different values of a column are weeks, months or quarters beyond doubt. The number 1234-5
+// has no usual year, and Jan-12 can be a day.
+func ArePeriods(values iter.Seq[string]) bool {
+	var all, short calendar
+	for value := range values {
+		iso, _ := cell.Period.ToISO(value)
+		day, ok := cell.ParseTime([]byte(iso))
+		if !ok {
+			continue
+		}
+		all = append(all, day)
+		if !fullYear.MatchString(value) {
+			short = append(short, day)
+		}
+	}
+
+	years := all.values(time.Time.Year)
+	usualYears := len(years) > 0 && years[0] >= 1700 && years[len(years)-1] <= 2100
+	return usualYears && (len(short) == 0 || short.haveYearsForDays())
 }

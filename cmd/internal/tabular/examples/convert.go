@@ -67,9 +67,10 @@ type Converter struct {
 	targets        []*target // by column
 	dense          []*target // of the zeros
 	denseByName    map[string]*target
-	labels         map[string]string // by their spelling
-	count          int               // of the rows so far
-	texts, numbers pairs             // of the latest row
+	labels         map[string]string   // by their spelling
+	spellings      map[string][]string // the result of labelGroups
+	count          int                 // of the rows so far
+	texts, numbers pairs               // of the latest row
 
 	textSorter, numberSorter sorter
 }

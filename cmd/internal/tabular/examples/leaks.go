@@ -69,7 +69,8 @@ func (c *Converter) leaks() (all []string) {
 	examining.SetLimit(runtime.GOMAXPROCS(0))
 	for i, column := range c.Columns {
 		// A target that changes slowly is similar at adjacent times.
-		if !column.isInput() || column.Use == AsTime && c.Type != "classifier" {
+		isTime := column.Use == AsTime || c.stats[i].countsTime()
+		if !column.isInput() || isTime && c.Type != "classifier" {
 			continue
 		}
 		examining.Go(func() error {

@@ -2,6 +2,7 @@ package examples
 
 import (
 	"cmp"
+	"fmt"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dates"
 	"github.com/jubatus/jubatus-go/internal/cell"
@@ -21,6 +22,10 @@ type Order struct {
 func (c *Converter) Arrange(keep, always bool, takeTests func() error) (Order, error) {
 	may := Supervised(c.Type) && c.Whole && !keep
 	o := Order{Kept: keep, Sorted: Supervised(c.Type) && c.sorted()}
+	if o.Sorted && !keep && !c.Whole && !c.Paused {
+		return o, fmt.Errorf("%s: the rows are sorted by %.40q, and there are too many to shuffle them, so the model would favor the last ones. "+
+			"Shuffle the file, or add --keep-order", c.Name, c.Columns[c.Label].Name)
+	}
 	if o.Shuffled = o.Sorted && may; o.Shuffled {
 		c.First.Shuffle()
 	}

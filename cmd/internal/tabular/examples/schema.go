@@ -35,6 +35,7 @@ type schema struct {
 	Sampled int      // the rows that most stats are from, if they are a sample
 
 	weight   int  // the index of that column, or noLabel
+	time     int  // the index of the column of --time, or noLabel
 	guessing bool // as in Choices
 
 	unlearned func(name string) bool // reports whether to leave out a column that the first rows lack; may be nil
@@ -66,6 +67,9 @@ type Choices struct {
 	Undeclared            bool   // whether its configuration cannot say which columns are rare
 }
 
+// declares reports whether the model gets declarations, which record how its columns are read.
+func (c Choices) declares() bool { return c.kinds && !c.Undeclared }
+
 // Supervised reports whether a type of model learns from labels.
 func Supervised(typ string) bool {
 	return typ != "anomaly" && typ != "clustering" && typ != NearestNeighbor
@@ -73,7 +77,7 @@ func Supervised(typ string) bool {
 
 // emptySchema returns a schema that can find the columns of a table.
 func emptySchema(t *table.Table, want Choices) *schema {
-	s := &schema{Label: noLabel, weight: noLabel, guessing: want.guessing, byName: map[string]int{}, missing: want.Missing}
+	s := &schema{Label: noLabel, weight: noLabel, time: noLabel, guessing: want.guessing, byName: map[string]int{}, missing: want.Missing}
 	for i, name := range t.Names() {
 		s.byName[name] = i
 	}
@@ -113,6 +117,9 @@ func newSchema(t *table.Table, want Choices) (*schema, error) {
 		s.Columns = append(s.Columns, c)
 	}
 	s.listZeros(t.Format().Sparse())
+	if want.declares() && !Supervised(typ) {
+		s.useRepeatedIDs(typ)
+	}
 	if want.kinds {
 		s.useKinds(!want.Undeclared)
 	}
@@ -193,7 +200,7 @@ func (s *schema) decide(label *stats, want Choices, t *table.Table) error {
 		return nil
 	}
 	hasNumbers := slices.ContainsFunc(s.Columns, func(c Column) bool { return c.Use == AsNumber })
-	s.Type, s.Reason, s.Advice = chooseType(label, !hasNumbers)
+	s.Type, s.Reason, s.Advice = chooseType(label, !hasNumbers, want.Server == "classifier")
 	if want.Type != "" {
 		s.Type, s.Reason = want.Type, ""
 	} else if want.Server != "" && want.Server != s.Type {
@@ -207,8 +214,12 @@ func (s *schema) decide(label *stats, want Choices, t *table.Table) error {
 			return fmt.Errorf("the column %q has a different value in most rows, such as %q. If these are labels, add --type classifier",
 				c.Name, display.Cut(label.example, 40))
 		}
-		c.Values, c.Other = label.different(), 0
-		if len(label.seen) == 1 && !t.Paused && !want.continues {
+		labels := len(label.seen)
+		if !c.forced {
+			labels = len(s.labelGroups())
+		}
+		c.Values, c.Other = different(labels), 0
+		if labels == 1 && !t.Paused && !want.continues {
 			return fmt.Errorf("%w: the column %q is always %q", ErrOneLabel, c.Name, label.example)
 		}
 		return nil

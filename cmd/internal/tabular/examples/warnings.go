@@ -2,7 +2,6 @@ package examples
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -76,38 +75,27 @@ func (s *schema) storedAsStrings() (all []string) {
 	return all
 }
 
-// guessedMarks returns warnings about the decimal marks that had to be guessed.
-func (s *schema) guessedMarks() (all []string) {
-	for i, stats := range s.stats {
-		column := &s.Columns[i]
-		readAsNumber := stats.isNumber() && !column.isWithheld() && column.Use != asText
-		if stats.ambiguous != "" && readAsNumber && len(all) < display.MaxWarnings {
-			x, _ := column.spelling.Number([]byte(stats.ambiguous))
-			all = append(all, fmt.Sprintf("%s in the column %q is read as %s. --decimal point or --decimal comma decides", stats.ambiguous, display.Cut(column.Name, 40), display.Number(x)))
-		}
-	}
-	return all
-}
-
 // Mismatches returns warnings about the columns that only the schema has, or only the table.
-func (c *Converter) Mismatches() []string {
+func (c *Converter) Mismatches() []string { return columnWarnings(c.mismatches()) }
+
+// mismatches returns the names of these columns.
+func (c *Converter) mismatches() (lacking, extra []string) {
 	if c.Format().Sparse() {
-		return nil
+		return nil, nil
 	}
-	present, extra := map[int]bool{}, []string(nil)
+	present := map[int]bool{}
 	for id, name := range c.Names() {
 		present[c.index(int32(id))] = true
 		if c.index(int32(id)) == unknown && cell.Base(name) == len(name) {
 			extra = append(extra, name)
 		}
 	}
-	var lacking []string
 	for i, column := range c.Columns {
 		if !present[i] && column.Use != leftOut && i != c.Label && i != c.weight && cell.Base(column.Name) == len(column.Name) {
 			lacking = append(lacking, column.Name)
 		}
 	}
-	return columnWarnings(lacking, extra)
+	return lacking, extra
 }
 
 // columnWarnings describes the learned columns that a file lacks, and its extra ones.
@@ -117,30 +105,6 @@ func columnWarnings(lacking, extra []string) (all []string) {
 	}
 	if len(extra) > 0 {
 		all = append(all, "these columns never occurred in training, and have no effect: "+display.Some(extra))
-	}
-	return all
-}
-
-// spellings returns a warning for each group of labels that differ only in case, Unicode form or a final point.
-func spellings(rows map[string]int) (all []string) {
-	groups := map[string][]string{}
-	for _, label := range slices.Sorted(maps.Keys(rows)) {
-		key := strings.TrimSuffix(fold(label), ".")
-		groups[key] = append(groups[key], label)
-	}
-	for _, key := range slices.Sorted(maps.Keys(groups)) {
-		if len(groups[key]) == 1 || len(all) == display.MaxWarnings {
-			continue
-		}
-		var named []string
-		for _, label := range groups[key][:min(len(groups[key]), display.MaxWarnings)] {
-			form := ""
-			if !norm.NFC.IsNormalString(label) {
-				form = ", with decomposed characters"
-			}
-			named = append(named, fmt.Sprintf("%q (%s×%s)", display.Cut(label, 40), display.Count(rows[label]), form))
-		}
-		all = append(all, "these labels are learned as different ones, but differ only in their spelling: "+strings.Join(named, ", "))
 	}
 	return all
 }

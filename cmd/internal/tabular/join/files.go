@@ -42,8 +42,7 @@ func ReadFile(ctx context.Context, o Options, input dataset.Options) (*Files, er
 		return nil, fmt.Errorf("%s: %w", t.Name, err)
 	}
 	if f.time == "" && o.Within > 0 {
-		f.warnings = append(f.warnings, o.Outcomes+" has no column of times, so --within has no effect. --time names one that is not in ISO 8601")
-		f.options.Within = 0
+		return nil, fmt.Errorf("%s: --within needs the times of the outcomes. Name their column with --time, or remove --within. %s", t.Name, columns(t.Reader))
 	}
 
 	for row, err := range t.All {

@@ -60,8 +60,6 @@ func whyUnordered(all []Rating) string {
 	switch {
 	case later > 0 && earlier == 0:
 		return ""
-	case earlier > 0 && later == 0:
-		return "sorted newest first"
 	case grouped(all, func(r Rating) string { return r.User }):
 		return "grouped by user"
 	case grouped(all, func(r Rating) string { return r.Item }):

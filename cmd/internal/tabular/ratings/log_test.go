@@ -26,7 +26,6 @@ func TestEventsOfATable(t *testing.T) {
 		{"Bx1 By1 Bx1 Bx2 Ax2", "Bxy Bx Ax", ""},
 		{"Bx By Bx Ax", "Ax Bxy Bx", "grouped by user"},
 		{"Bx Ax By Ay", "Axy Bxy", "grouped by item"},
-		{"Bx3 Ay2 Bz1", "Ay Bxz", "sorted newest first"},
 	} {
 		var all []Rating
 		for row := range strings.FieldsSeq(c.rows) {

@@ -1,6 +1,7 @@
 package ratings
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 
@@ -31,8 +32,7 @@ func (r *Reader) findNotation() error {
 	return nil
 }
 
-// guessTime chooses the only column in which a row has a date or a timestamp, if there is one. Without --time, that column sorts
-// nothing. It only shows which rows are one event, and whether the table is in the order of time.
+// guessTime chooses the only column in which a row has a date or a timestamp, if there is one.
 func (r *Reader) guessTime(row dataset.Row) {
 	var plain, noted []int // the columns that need no notation take precedence
 	for i := range row.Values {
@@ -102,4 +102,25 @@ func (r *Reader) timeOf(row dataset.Row) (float64, error) {
 	default:
 		return 0, fmt.Errorf("--time: %.40q in the column %q is no time in the notation %s", text, r.Columns.Time, r.notation)
 	}
+}
+
+// haveEventTimes reports whether the times of ratings are no attribute of their items or users, such as a release date. Users
+// with one time and adjacent rows are baskets, though.
+func haveEventTimes(all []Rating) bool {
+	user := func(r Rating) string { return r.User }
+	item := func(r Rating) string { return r.Item }
+	ofUsers := determinesTime(all, user) && !grouped(all, user)
+	return !ofUsers && !determinesTime(all, item)
+}
+
+// determinesTime reports whether keys repeat, and all ratings with the same key have the same time.
+func determinesTime(all []Rating, key func(Rating) string) bool {
+	times := map[string]float64{}
+	for _, r := range all {
+		if earlier, seen := times[key(r)]; seen && cmp.Compare(earlier, r.Time) != 0 {
+			return false
+		}
+		times[key(r)] = r.Time
+	}
+	return len(times) < len(all)
 }

@@ -24,9 +24,6 @@ func Of(file, typ string, out, diag io.Writer) *Report {
 // ShowRatings shows what a recommender has read.
 func (p *Report) ShowRatings(r *ratings.Reader) {
 	p.Warn(p.File, r.Warnings()...)
-	if column := r.IgnoredTime(); column != "" {
-		p.Warn(p.File, fmt.Sprintf("the rows are not in the order of the column %q, so the model misses what is recent. --time sorts them", display.Cut(column, 40)))
-	}
 	p.Ranking, p.Skipped = &ranking{Rows: r.Rows}, r.Skipped
 	fmt.Fprintf(p.out, "%s: %s rows. This trains a recommender of %s for each %s.\n",
 		display.Cut(p.File, 200), display.Count(r.Rows), display.Cut(r.Columns.Item, 40), display.Cut(r.Columns.User, 40))

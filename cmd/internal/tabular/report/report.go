@@ -84,8 +84,6 @@ func Begin(r *training.Trainer, o examples.Order, out, diag io.Writer) *Report {
 		fmt.Fprintf(out, "The rows are sorted by %s, so they are learned in random order.\n", label)
 	case o.Sorted && o.Kept:
 		fmt.Fprintf(out, "The rows are sorted by %s. Models learn better from mixed rows, without --keep_order.\n", label)
-	case o.Sorted && !r.Rows.Paused:
-		fmt.Fprintf(out, "The rows are sorted by %s, and there are too many to shuffle them. Models learn better from mixed rows.\n", label)
 	case o.OrderedBy != "":
 		fmt.Fprintf(out, "The rows are in the order of %s, but are learned in random order, so only --test gives a fair figure. --keep_order keeps theirs.\n", display.Cut(o.OrderedBy, 40))
 	case o.Shuffled:
@@ -198,7 +196,7 @@ func (p *Report) evaluate(w io.Writer, candidates []*training.Candidate) {
 		p.Skipped, p.Weightless = max(p.Skipped, c.Skipped), max(p.Weightless, c.Weightless)
 	}
 	best, r := candidates[0], p.trainer
-	p.Warn(p.File, r.Rows.LabelWarnings(best.Learned.Labels)...)
+	p.Warn(p.File, r.Rows.LabelWarnings()...)
 	var mismatches []string
 	if best.Tested != nil {
 		mismatches = append(r.Tests.Mismatches(), best.Tested.Unlearned(best.Labels)...)

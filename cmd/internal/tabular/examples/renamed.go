@@ -1,0 +1,50 @@
+package examples
+
+import (
+	"fmt"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/display"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
+	"github.com/jubatus/jubatus-go/internal/cell"
+)
+
+// renamed returns an error if a table both lacks columns that nearly all learned rows had, and has unknown ones.
+func renamed(lacking, unknown []string) error {
+	if len(lacking) == 0 || len(unknown) == 0 {
+		return nil
+	}
+	return fmt.Errorf("the file lacks %s, which the model has learned, and has the unknown %s. If a column was renamed, restore its name. "+
+		"Otherwise add the lacking ones as empty columns, or leave out the unknown ones with --ignore", display.Some(lacking), display.Some(unknown))
+}
+
+// absent returns the inputs that more than a share of the learned rows had, and that a schema does not have.
+func (k *Knowledge) absent(s *schema, share float64) (keys []string) {
+	present, most := map[string]bool{}, k.Examples()
+	for _, c := range s.Columns {
+		present[c.Name], present[c.Name[:cell.Base(c.Name)]] = true, true
+	}
+	for _, c := range k.Columns {
+		isInput := c.Kind != cell.Weight.String() && c.Kind != cell.Ignored.String()
+		if isInput && !present[c.Key] && float64(c.Count) > share*float64(most) {
+			keys = append(keys, c.Key)
+		}
+	}
+	return keys
+}
+
+// compareNames returns a warning about the columns that most learned rows had, but a table for training does not, or the error of renamed.
+func (k *Knowledge) compareNames(s *schema, t *table.Table) ([]string, error) {
+	mayGetColumns := t.Paused && t.Separator() == 0
+	if mayGetColumns || t.Format().Sparse() {
+		return nil, nil
+	}
+
+	var unknown []string
+	find := k.byKey()
+	for i := range s.Columns {
+		if _, known := find(s.Columns[i].Name); !known && s.Columns[i].isInput() && !t.Endless {
+			unknown = append(unknown, s.Columns[i].Name)
+		}
+	}
+	return columnWarnings(k.absent(s, 0.5), nil), renamed(k.absent(s, usual), unknown)
+}
