@@ -209,7 +209,7 @@ func TestKafkaIsLikeAFile(t *testing.T) {
 		x, user := random.NormFloat64(), random.IntN(20)
 		rows = append(rows, fmt.Sprintf(`{"x": %.3f, "size": "%.2f", "user": "u%d", "item": "i%d", "y": %.3f, "good": "%v"}`, x, random.Float64(), user, user/5+random.IntN(5), 2*x, x > 0))
 		if i < 5 {
-			questions = append(questions, fmt.Sprintf(`{"id": "q%d", "x": %.3f, "size": "0.5", "user": "u%d", "new": 7}`, i, x, user))
+			questions = append(questions, fmt.Sprintf(`{"id": "q%d", "x": %.3f, "size": "0.5", "user": "u%d", "item": "i1", "y": 0, "good": "true", "new": 7}`, i, x, user))
 		}
 	}
 	for typ, options := range map[string][]string{
@@ -247,6 +247,9 @@ func TestKafkaIsLikeAFile(t *testing.T) {
 				t.Errorf("model files (-file +topic):\n%s", diff)
 			}
 
+			if typ == "anomaly" {
+				asking = []string{"--row_by_row"}
+			}
 			byFile, byTopic := harness.Serve(t, "juba"+typ, harness.RecommendedConfig(typ)), harness.Serve(t, "juba"+typ, harness.RecommendedConfig(typ))
 			run(append([]string{"learn", file, "--server", byFile.Addr}, options...)...)
 			learner := harness.Consume(t, clicks, append([]string{"learn", "--server", byTopic.Addr}, options...)...)
@@ -283,10 +286,10 @@ func TestKafkaFollowsTheModel(t *testing.T) {
 	answers := func(label string) bool {
 		visits.Write(t, `{"word": "rare"}`)
 		asked++
-		return strings.Contains(string(scores.Read(t, asked)[asked-1].Value), `"prediction":"`+label)
+		return strings.Contains(string(scores.Read(t, asked)[asked-1].Value), `"prediction":"`+label+`"`)
 	}
-	if !answers("old") {
-		t.Fatal("the first answer is wrong")
+	if !answers("") {
+		t.Fatal("a record without a learned column has got an answer")
 	}
 	s.Post(t, "/v1/train", "["+strings.Repeat(`["new", {"word": "rare"}], ["old", {"word": "usual"}], ["old", {"x": 1}], `, 50)+`["old", {"x": 1}]]`)
 	poll.Until(t, "the answer depends on the new column", func() bool {
