@@ -252,6 +252,9 @@ func TestKafkaIsLikeAFile(t *testing.T) {
 			}
 			byFile, byTopic := harness.Serve(t, "juba"+typ, harness.RecommendedConfig(typ)), harness.Serve(t, "juba"+typ, harness.RecommendedConfig(typ))
 			run(append([]string{"learn", file, "--server", byFile.Addr}, options...)...)
+			if code, _, diag := harness.RunProgram(t, "", "jubatus", "predict", byFile.Addr, asked); typ == "anomaly" && (code != 1 || !strings.Contains(diag, "--learn")) {
+				t.Errorf("a server with series answers without an option: code %d, %s", code, diag)
+			}
 			learner := harness.Consume(t, clicks, append([]string{"learn", "--server", byTopic.Addr}, options...)...)
 			poll.Until(t, "all is learned", func() bool { return c.Committed(t, clicks.Name) == len(rows) })
 			learner.Stop(t)

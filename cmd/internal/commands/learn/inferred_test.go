@@ -138,6 +138,18 @@ func TestSpellingsOfOneNumber(t *testing.T) {
 	}
 }
 
+// A model does not record the spelling of its target, so every run must read it alike.
+func TestTargetInPercent(t *testing.T) {
+	folder(t, map[string]string{"t.csv": repeat("x,y", 100, func(i int) string { return fmt.Sprint(i%20, ",", 5*(i%20), "%") })})
+	for _, options := range []string{"--label y --linear", "--from t.jubatus --label y"} {
+		resultOf(t, "", strings.Fields("t.csv "+options)...)
+		rows, _ := predicted(t, "x\n10\n", "t.jubatus", "-")
+		if got, _ := strconv.ParseFloat(rows[1][1], 64); math.Abs(got-50) > 2 {
+			t.Errorf("%s: the estimate is %v, want 50", options, got)
+		}
+	}
+}
+
 func TestIntegersAreClassesIfTheyRepeat(t *testing.T) {
 	for labels, want := range map[string]string{
 		"150 180 240 300 360 210 270 330": "regression",

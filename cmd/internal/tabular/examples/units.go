@@ -38,7 +38,7 @@ var multipliers = []string{"k", "K", "M", "万", "億"}
 func (s *stats) otherScale() string {
 	const fewest = 3 // different values, which are no typos
 	unit, own := s.spelling.Unit, s.sizes[s.spelling.Unit]
-	if unit == "" || unit == "%" || cell.IsCurrency(unit) {
+	if unit == "" || cell.IsCurrency(unit) {
 		return ""
 	}
 
