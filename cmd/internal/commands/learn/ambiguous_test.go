@@ -32,7 +32,7 @@ func TestAmbiguousInputIsRefused(t *testing.T) {
 		"swapped.csv": repeat("at,y", 120, func(i int) string {
 			day := time.Date(2023, 1, 1+i, 0, 0, 0, 0, time.UTC)
 			if day.Day() <= 12 {
-				return fmt.Sprint(day.Format("2006-02-01"), ",", i%2)
+				return fmt.Sprintf("2023-%02d-%02d,%d", day.Day(), day.Month(), i%2)
 			}
 			return fmt.Sprint(day.Format("02/01/2006"), ",", i%2)
 		}),
