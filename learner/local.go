@@ -9,6 +9,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/internal/node/lifecycle"
 	"github.com/jubatus/jubatus-go/learner/internal/node/replica"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
+	"github.com/jubatus/jubatus-go/learner/newmodel"
 )
 
 // Open creates the engine without opening a port, from the text of a
@@ -21,7 +22,7 @@ func (n *Node) Open(configuration string) error {
 		if err := n.startFromModelFile(path); err != nil {
 			return fmt.Errorf("open model %s: %w", path, withErrorDetails(err))
 		}
-	} else if err := n.buildEngine(configuration, "configuration", false); err != nil {
+	} else if err := n.buildEngine(newmodel.Config(n.opts.Type, configuration, ""), "configuration", false); err != nil {
 		return withErrorDetails(err)
 	}
 	n.journal = replica.Memory(n.replica)

@@ -353,7 +353,8 @@ func (r *nodeRunner) awaitCoordinator(ctx context.Context) (offline bool, err er
 func (r *nodeRunner) startWithoutCoordinator(ctx context.Context, text string) (prepared bool, err error) {
 	var own *config.Value
 	if r.opts.ConfigPath != "" {
-		if err := r.configureFromFile(); err != nil {
+		stored := func() (string, error) { return text, nil }
+		if err := r.configureFromFile(stored); err != nil {
 			return false, err
 		}
 		own = r.config

@@ -16,6 +16,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/learner/config"
+	"github.com/jubatus/jubatus-go/learner/newmodel"
 )
 
 // configTool is one execution of jubaconfig.
@@ -131,6 +132,13 @@ func (r *configTool) writeConfig(ctx context.Context, c coord.Coordinator) error
 		return config.RuntimeError(fmt.Sprintf("syntax error in configuration: %s:%v", *r.file, err))
 	case err != nil:
 		return config.RuntimeError(fmt.Sprintf("syntax error in configuration: %s: %v", *r.file, err))
+	}
+	if newmodel.Open(*r.typ, string(text)) {
+		stored, err := coord.ReadConfig(ctx, c, *r.typ, *r.name)
+		if err != nil && !errors.Is(err, coord.ErrNoNode) {
+			return err
+		}
+		text = []byte(newmodel.Config(*r.typ, string(text), string(stored)))
 	}
 	if err := coord.WriteConfig(ctx, c, *r.typ, *r.name, text); err != nil {
 		return err

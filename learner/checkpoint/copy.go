@@ -29,6 +29,17 @@ func Describe(dir string, next uint64) (Info, error) {
 	return Info{next, file.Size(), system}, nil
 }
 
+// Config returns the configuration of the newest readable checkpoint with a type of model, or false if there is none.
+func Config(dir, typ string) (text string, ok bool) {
+	list, _ := List(dir) //nolint:errcheck // a directory that cannot be listed has no readable checkpoint
+	for _, next := range list {
+		if info, err := Describe(dir, next); err == nil && info.Type == typ {
+			return info.Config, true
+		}
+	}
+	return "", false
+}
+
 // Check returns an error if a checkpoint is damaged. It needs little memory.
 func Check(dir string, next uint64) error {
 	if _, err := readState(dir, next); err != nil {

@@ -110,11 +110,6 @@ func storedConfig(typ, state string) (text []byte, ok bool) {
 	if state == noState {
 		return nil, false
 	}
-	list, _ := checkpoint.List(state) //nolint:errcheck // see above
-	for _, next := range list {
-		if info, err := checkpoint.Describe(state, next); err == nil && info.Type == typ {
-			return []byte(info.Config), true
-		}
-	}
-	return nil, false
+	stored, ok := checkpoint.Config(state, typ)
+	return []byte(stored), ok
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/internal/wire/itemsconfig"
 	"github.com/jubatus/jubatus-go/learner/config"
+	"github.com/jubatus/jubatus-go/learner/newmodel"
 )
 
 // connect connects a server to its cluster. A test only reads from that.
@@ -28,13 +29,9 @@ func (r *server) connect(ctx context.Context) (coord.Coordinator, error) {
 // replace stores the server's configuration in place of another one, as soon as no server uses that.
 // Meanwhile, the process hosts its part of the coordination service.
 func (r *server) replace(ctx context.Context, c coord.Coordinator) error {
-	text, err := os.ReadFile(r.configPath)
+	given, err := os.ReadFile(r.configPath)
 	if err != nil {
 		return nil //nolint:nilerr // the node reports what is wrong with its file
-	}
-	own, err := configs.Check(r.typ, text)
-	if err != nil {
-		return nil //nolint:nilerr // likewise
 	}
 	for logged := false; ; logged = true {
 		stored, err := coord.ReadConfig(ctx, c, r.typ, r.name)
@@ -42,6 +39,11 @@ func (r *server) replace(ctx context.Context, c coord.Coordinator) error {
 			return nil
 		} else if err != nil {
 			return err
+		}
+		text := []byte(newmodel.Config(r.typ, string(given), string(stored)))
+		own, err := configs.Check(r.typ, text)
+		if err != nil {
+			return nil //nolint:nilerr // the node reports that, too
 		}
 		present, invalid := config.Parse(stored)
 		if invalid == nil && config.Equal(present, own) {

@@ -36,6 +36,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/training"
 	"github.com/jubatus/jubatus-go/docs"
 	"github.com/jubatus/jubatus-go/internal/cell"
+	"github.com/jubatus/jubatus-go/learner/newmodel"
 )
 
 // Command returns the command. called returns how to call another one.
@@ -278,13 +279,10 @@ func (r *run) run(ctx context.Context, server connect.Server) (_ *report.Report,
 		r.input.Missing = r.known.Missing()
 	}
 	r.input.Record.Forms = r.known.Forms()
-	if r.compare {
-		r.input.Record.Forms.RawTimes = true // The winner may have edition 1.
-	}
 	// The user's configuration is not replaced by one with the kinds of the columns.
 	r.Trainer = training.Trainer{Verbatim: filepath.Clean(r.config) == filepath.Clean(r.prefix+configFile),
 		KeepOrder: r.keepOrder, Progress: progress.Bars(r.diag)}
-	r.Undeclared = existing != nil || r.compare || r.config != "" && (!r.known.Declarable || r.Verbatim)
+	r.Undeclared = existing != nil || r.config != "" && (!r.known.Declarable || r.Verbatim)
 	if err := r.checkZone(); err != nil {
 		return nil, err
 	}
@@ -303,7 +301,7 @@ func (r *run) run(ctx context.Context, server connect.Server) (_ *report.Report,
 
 // checkZone checks --zone, and turns zones off if the model cannot get declarations.
 func (r *run) checkZone() error {
-	declares := (!r.Undeclared || r.compare) && r.Type != recommender
+	declares := !r.Undeclared && r.Type != recommender
 	chosen := r.Zone != "" && r.Zone != examples.NoZone
 	switch _, known := cell.ZoneNamed(r.Zone); {
 	case chosen && !known:
@@ -359,6 +357,7 @@ func (r *run) knowledge(ctx context.Context, existing *estimator.Model) (k *exam
 		if r.given, err = os.ReadFile(r.config); err != nil {
 			return nil, err
 		}
+		r.given = []byte(newmodel.Config(r.Type, string(r.given), ""))
 		if k, err = examples.Configured(r.Type, r.given); err != nil {
 			return nil, fmt.Errorf("%s: %w", r.config, err)
 		}
@@ -399,7 +398,7 @@ func (r *run) learn(ctx context.Context, existing *estimator.Model) (*report.Rep
 	input, first := r.input, table.Ahead{Bytes: table.Memory, Sampled: r.known.Guessing}
 	input.Names, input.Learned = append(r.known.Names(), r.Label), r.known.Learned()
 	input.Keys = r.keysInUse()
-	input.Learns = r.known.Kinds && !r.compare // a model of edition 1 cannot tell predict which features are numbers
+	input.Learns = r.known.Kinds // a model of edition 1 cannot tell predict which features are numbers
 	if r.addr != "" && !strings.HasSuffix(r.test, "%") {
 		first.Pause = time.Second
 	}
@@ -485,7 +484,7 @@ func (r *run) openTests() error {
 	input := r.input
 	input.Label = "" // The test has the columns of the learned table.
 	input.Learned = r.known.Learned()
-	if r.known.Kinds && !r.compare {
+	if r.known.Kinds {
 		maps.Copy(input.Learned, t.Learned())
 	}
 	if t.Named() {

@@ -24,6 +24,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wire/declared"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/durable"
+	"github.com/jubatus/jubatus-go/learner/newmodel"
 )
 
 // check is like configs.Check for the text of a file.
@@ -181,6 +182,11 @@ func (r *run) update(o *updateOptions) error {
 	if err != nil {
 		return err
 	}
+	before, err := coord.ReadConfig(r.ctx, r.c, m.Type, m.cluster)
+	if err != nil {
+		return err
+	}
+	text = []byte(newmodel.Config(m.Type, string(text), r.learnedWith(m, string(before))))
 	r.warnOfIgnored(text)
 	next, err := check(m.Type, text, o.config)
 	if err == nil {
@@ -200,16 +206,13 @@ func (r *run) update(o *updateOptions) error {
 	if err != nil {
 		return err
 	}
-	return r.updateConfig(m, text, next, o)
+	return r.updateConfig(m, before, text, next, o)
 }
 
-// updateConfig gives a model a valid configuration. Its policy changes only once the user has agreed.
-func (r *run) updateConfig(m recorded, text []byte, next *config.Value, o *updateOptions) error {
+// updateConfig gives a model a valid configuration in place of before. Its policy changes only once the user has agreed.
+func (r *run) updateConfig(m recorded, before, text []byte, next *config.Value, o *updateOptions) error {
 	name := m.name
-	before, err := coord.ReadConfig(r.ctx, r.c, m.Type, m.cluster)
-	if err != nil {
-		return err
-	}
+	var err error
 	if v, err := config.Parse(before); err == nil && config.Equal(v, next) {
 		if err := r.setPolicy(o); err != nil {
 			return err

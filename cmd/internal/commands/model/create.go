@@ -20,6 +20,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/shell"
+	"github.com/jubatus/jubatus-go/learner/newmodel"
 )
 
 // usualServers is the largest number of servers that a model gets by default.
@@ -198,8 +199,8 @@ func (r *run) newModel(typ string, source sourceOptions) (m wanted.Model, first 
 			return m, nil, err
 		}
 	}
-	m.NextConfig = string(text)
-	_, err = check(m.Type, text, source.config)
+	m.NextConfig = newmodel.Config(m.Type, string(text), "")
+	_, err = check(m.Type, []byte(m.NextConfig), source.config)
 	return m, nil, err
 }
 

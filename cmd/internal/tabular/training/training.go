@@ -17,6 +17,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/score"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
 	"github.com/jubatus/jubatus-go/docs"
+	"github.com/jubatus/jubatus-go/learner/newmodel"
 )
 
 // Trainer trains models with the same rows.
@@ -162,7 +163,9 @@ func (r *Trainer) Compare(ctx context.Context) (all []*Candidate, err error) {
 		if strings.HasSuffix(method, "unlearner") { // the method of another one
 			continue
 		}
-		c, err := r.try(ctx, method, configs[method], patience)
+		// The winner must record its columns, so that predict and servers read rows as the comparison did.
+		config := newmodel.WithEdition(string(configs[method]))
+		c, err := r.try(ctx, method, []byte(config), patience)
 		if c == nil {
 			return nil, err
 		}
