@@ -23,7 +23,7 @@ func (c *Converter) fillColumns(d *datum.Datum, v *Vector, s *scratch, update bo
 	if c.options.Numbers == Standardized {
 		single = categoryLength
 	}
-	weighted, numbers := addStrings(cells, single, v, s), 0
+	weighted, numbers := addStrings(cells, single, c.options.Numbers == Rescaled, v, s), 0
 	for i := range cells {
 		switch x := &cells[i]; {
 		case x.Kind == cell.Binary:
@@ -63,12 +63,12 @@ type stringColumn struct{ end, prefix int } // prefix is the length of their key
 
 // addStrings adds the words of all strings with 1 + ln n, where n is how often a word occurs in
 // the column, and returns their number. Categories of one word follow them with the value single:
-// their columns are scaled to that length, so it does not matter how rare they are.
-func addStrings(cells []columns.Cell, single float64, v *Vector, s *scratch) (n int) {
+// their columns are scaled to that length, so it does not matter how rare they are. marks is as in addWord.
+func addStrings(cells []columns.Cell, single float64, marks bool, v *Vector, s *scratch) (n int) {
 	s.stringColumns, s.singles = s.stringColumns[:0], s.singles[:0]
 	addSingle := func(key, word []byte) {
 		end := v.Len()
-		v.addToken(single, key, word, "")
+		v.addWord(single, key, word, marks)
 		s.singles, v.features = append(s.singles, v.features[end:]...), v.features[:end]
 	}
 	for i, end := 0, 0; i < len(cells) && !s.tokens.full; i = end {
@@ -98,7 +98,7 @@ func addStrings(cells []columns.Cell, single float64, v *Vector, s *scratch) (n 
 			if t.count > 1 {
 				value += math.Log(t.count)
 			}
-			v.addToken(value, first.Key, t.bytes, "")
+			v.addWord(value, first.Key, t.bytes, marks)
 		}
 		s.stringColumns = append(s.stringColumns, stringColumn{v.Len(), len(first.Key) + 1})
 	}

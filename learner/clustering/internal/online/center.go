@@ -36,7 +36,7 @@ func (s *Stream) Center(cluster int, v *fv.Vector) (texts []datum.Pair) {
 			continue
 		}
 		name := space.names.Name(uint32(i))
-		isRuleString := a.kind == plain && strings.Contains(name, "$")
+		isRuleString := a.kind == plain && strings.Contains(name, "$") && !strings.HasSuffix(name, "]@num")
 		if isTypical := x >= 0.5; isTypical || !isRuleString {
 			v.AppendString(name, a.original(x))
 		}
@@ -81,7 +81,8 @@ func (s *space) text(number uint32, best []topk.Item[float64]) datum.Pair {
 		if i >= usual && w.X > best[i-1].X {
 			break
 		}
-		words = append(words, s.names.Name(w.Row)[len(key)+1:])
+		name, _, _ := fv.CutMark([]byte(s.names.Name(w.Row)))
+		words = append(words, string(name[len(key)+1:]))
 	}
 	return datum.Pair{Key: []byte(key), Value: []byte(strings.Join(withoutParts(words), " "))}
 }

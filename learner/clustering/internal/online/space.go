@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/jubatus/jubatus-go/learner/finite"
-	"github.com/jubatus/jubatus-go/learner/internal/storage/points"
+	"github.com/jubatus/jubatus-go/learner/fv"
 	"github.com/jubatus/jubatus-go/learner/storage/numbering"
 )
 
@@ -159,10 +159,12 @@ func (s *space) count(entries []entry) (axes []uint32, values [][]float64) {
 
 func (s *space) newAxis(name []byte) axis {
 	a := axis{unit: 1, at: none}
-	if key, ok := points.WordKey(name); ok {
+	switch kind, key := fv.KindOf(name); kind {
+	case fv.Word:
 		a.kind, a.key = word, s.keys.Intern(key)
-	} else if points.Standardized(string(name)) {
+	case fv.Standard:
 		a.kind = amount
+	case fv.Plain:
 	}
 	return a
 }
@@ -173,7 +175,13 @@ func (s *space) find(name []byte, probably uint32) (uint32, bool) {
 	if uint64(probably) < uint64(len(s.axes)) && s.names.Name(probably) == string(name) {
 		return probably, true
 	}
-	return s.names.Find(name)
+	if number, ok := s.names.Find(name); ok {
+		return number, true
+	}
+	if unmarked, _, marked := fv.CutMark(name); marked { // as points from before format 10 have the word
+		return s.names.Find(unmarked)
+	}
+	return numbering.None, false
 }
 
 // scale makes the range of a number's values its unit. share is that of the points that have it.
@@ -244,8 +252,8 @@ func (p *placer) place(s *space, f Features) *row {
 			continue
 		}
 
-		text, isWord := points.WordKey(name)
-		if key, ok := s.keys.Find(text); isWord && ok {
+		kind, text := fv.KindOf(name)
+		if key, ok := s.keys.Find(text); kind == fv.Word && ok {
 			p.addWord(key, pendingWord{nil, x * s.rare})
 		}
 	}

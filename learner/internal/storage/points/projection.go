@@ -68,7 +68,7 @@ func sortedSet(list []uint32) []uint32 {
 
 // addKeyOf adds the column of a feature that no row has, such as a new word.
 func (p *projection) addKeyOf(name []byte) {
-	k, key := kindOf(name)
+	k, key := fv.KindOf(name)
 	if k == plain {
 		p.name = vectorKey(p.name, name)
 		key = p.name

@@ -115,7 +115,7 @@ func (s *search) setQuery(v *fv.Vector) float64 {
 		if f, ok := c.known(v.Key(i), next); ok {
 			s.builder.add(f, c.features.list[f].kind, v.Value(i))
 			next = f + 1
-		} else if k, _ := kindOf(v.Key(i)); k == standard {
+		} else if k, _ := fv.KindOf(v.Key(i)); k == standard {
 			rest2++ // it has no unit, so only its presence counts
 		} else {
 			rest2 += square(v.Value(i))

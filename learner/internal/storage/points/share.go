@@ -3,6 +3,7 @@ package points
 import (
 	"errors"
 
+	"github.com/jubatus/jubatus-go/learner/fv"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -76,7 +77,7 @@ func (r *Reader) Read(d *mpack.Decoder) {
 		if d.Err() != nil {
 			return
 		}
-		k, _ := kindOf(name)
+		k, _ := fv.KindOf(name)
 		r.kinds = append(r.kinds, k)
 		if r.column != nil {
 			r.numbers = append(r.numbers, r.column.features.intern(name, 0))

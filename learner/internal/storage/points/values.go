@@ -5,17 +5,18 @@ import "iter"
 // Values yields the features of a row with their original values. A row with many fractions has
 // them rounded to 15 bits of the largest.
 func (c *Column) Values(row int) iter.Seq2[uint32, float64] {
-	return func(yield func(feature uint32, x float64) bool) {
-		v := c.rows.at(row)
-		for f, code := range v.block.all {
-			if !yield(f, v.block.base+v.block.unit*float64(code)) {
-				return
-			}
+	return c.rows.at(row).values
+}
+
+func (v *vector) values(yield func(feature uint32, x float64) bool) {
+	for f, code := range v.block.all {
+		if !yield(f, v.block.base+v.block.unit*float64(code)) {
+			return
 		}
-		for i := 0; v.exact != nil && i < len(v.exact.features); i++ {
-			if !yield(v.exact.features[i], v.exact.values[i]) {
-				return
-			}
+	}
+	for i := 0; v.exact != nil && i < len(v.exact.features); i++ {
+		if !yield(v.exact.features[i], v.exact.values[i]) {
+			return
 		}
 	}
 }
