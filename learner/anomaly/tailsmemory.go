@@ -51,10 +51,6 @@ func (m *tailsMemory) warn() {
 			m.log.Warn(fmt.Sprintf("the model is at its memory limit (--max_model) with %d %s. It keeps these, and "+
 				"finds no anomalies in further ones until others have gone silent", table.Len(), table.Name))
 		}
-		if before.Skipped == 0 && now.Skipped > 0 {
-			m.log.Warn("a datum with a time has more than 100 numbers, so it is only compared with other rows. " +
-				"To follow each number as a series, send them in several data")
-		}
 		if before.Evicted == 0 && now.Evicted > 0 {
 			m.log.Warn(fmt.Sprintf("the data have more than %d %s, and the model forgets those that are rare and irregular. "+
 				"If a key has ids or irrelevant strings, declare it as ignored", table.Len(), table.Name))

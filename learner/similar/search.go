@@ -2,14 +2,20 @@ package similar
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/fv"
 	"github.com/jubatus/jubatus-go/learner/storage/signature"
 	"github.com/jubatus/jubatus-go/learner/storage/sparse"
 	"github.com/jubatus/jubatus-go/learner/storage/topk"
 )
+
+// ErrNoSharedColumn is the error for a query that cannot be compared with any row.
+var ErrNoSharedColumn = fmt.Errorf("%w to the model, or their values are missing or of another kind than in the rows; "+
+	"get_columns lists the rows' keys and kinds", outcome.UnknownKeys)
 
 // Search is reusable memory for a search. The zero value is ready to use.
 // Concurrent searches need different ones.

@@ -120,8 +120,6 @@ func (m *Detector) Resume(d *datum.Datum, now time.Time, since float64, s *Scrat
 		m.completeReading(o, now)
 		o.since = since
 		score = max(score, m.learnPoints(o, s))
-	} else if o.timed { // it has more than maxPoints numbers, or none
-		m.series.index.Skip(len(o.numbers))
 	}
 	if o.isRow() {
 		score = max(score, m.learnRow(o, s))
@@ -174,7 +172,7 @@ func (m *Detector) knows(o *observation, s *Scratch) bool {
 // These strings are part of the name of the series, so all points of a series have the same key.
 func (m *Detector) Route(d *datum.Datum, s *Scratch) ([]byte, error) {
 	o, err := m.observe(d, s)
-	if err != nil || !o.inSeries() && (len(o.strings) == 0 || !o.fitsSeries()) {
+	if err != nil || !o.inSeries() && (len(o.strings) == 0 || len(o.numbers) == 0) {
 		return nil, err
 	}
 	var key id

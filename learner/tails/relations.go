@@ -34,8 +34,10 @@ type comparison struct {
 func (m *Detector) scoreRelations(o *observation, s *Scratch) float64 {
 	s.numeric.keys, s.numeric.values = s.numeric.keys[:0], s.numeric.values[:0]
 	for _, f := range s.features {
-		compared := f.id%kinds == numberKey && !slices.Contains(o.scheduled, f.id) // an expected peak counts as missing
-		if compared && len(s.numeric.keys) < gaussian.MaxColumns {
+		if len(s.numeric.keys) == gaussian.MaxColumns {
+			break
+		}
+		if f.id%kinds == numberKey && !slices.Contains(o.scheduled, f.id) { // an expected peak counts as missing
 			s.numeric.keys, s.numeric.values = append(s.numeric.keys, f.id), append(s.numeric.values, f.value)
 		}
 	}

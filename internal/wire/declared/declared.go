@@ -20,6 +20,7 @@ type Column struct {
 	// Guessed marks a kind that a program has inferred from some rows. Values that do not fit it are still learned.
 	Guessed bool
 	NGrams  bool // a text also has pairs of words and sequences of characters as features
+	Sparse  bool // a number that a datum lacks is 0, as in LIBSVM text
 }
 
 // maxMarks is the number of marks for missing values that a column may have.
@@ -41,6 +42,7 @@ func Read(key string, v *config.Value) (Column, error) {
 		c.Target, _ = o.OptBool("target")
 		c.Guessed, _ = o.OptBool("guessed")
 		c.NGrams, _ = o.OptBool("ngrams")
+		c.Sparse, _ = o.OptBool("sparse")
 		if err := o.Err(); err != nil {
 			return c, err
 		}
@@ -64,6 +66,9 @@ func Read(key string, v *config.Value) (Column, error) {
 	}
 	if c.NGrams && c.Kind != cell.Text {
 		return invalid(`the column %.100q cannot have "ngrams": only columns of the kind "text" have them`)
+	}
+	if c.Sparse && c.Kind != cell.Number {
+		return invalid(`the column %.100q cannot be "sparse": only columns of the kind "number" can`)
 	}
 	if c.Target && c.Kind != cell.Ignored {
 		return invalid(`the column %.100q is the target, so its kind must be "ignored"`)
@@ -148,6 +153,9 @@ func (c Column) String() string {
 	}
 	if c.NGrams {
 		more += `, "ngrams": true`
+	}
+	if c.Sparse {
+		more += `, "sparse": true`
 	}
 	if c.Target {
 		more += `, "target": true`

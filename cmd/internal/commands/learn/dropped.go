@@ -48,5 +48,5 @@ func droppedPoints(ctx context.Context, model *estimator.Model) (warnings []stri
 		return nil
 	}
 	return []string{fmt.Sprintf("so far, about %s numbers were compared with other rows, but not with their own series: these are rare, "+
-		"exceed the memory, or are more than 100 in a row. If a column has ids or irrelevant strings, use --ignore", display.Count(status.DroppedPoints))}
+		"or exceed the memory. If a column has ids or irrelevant strings, use --ignore", display.Count(status.DroppedPoints))}
 }

@@ -9,8 +9,9 @@ import (
 )
 
 // In a sparse format, an omitted number is 0, but to a model it is missing. So each column is sent in
-// one of two ways, when learning and when predicting alike. A dense column gets its zeros. A rare one
-// never has any, and the model learns its absence, which takes less time.
+// one of two ways, when learning and when predicting alike. A dense column gets its zeros, and is declared
+// as "sparse", so that the model adds those that a request omits. A rare one never has any, and the model learns its
+// absence, which takes less time.
 
 // dense is the share of the rows in a sparse format from which on a column gets its zeros.
 const dense = 0.25
@@ -48,6 +49,7 @@ func (s *schema) listZeros(sparse bool) {
 	}
 	for i, c := range s.Columns {
 		s.Columns[i].rare = c.Use == AsNumber && s.stats[i].rare
+		s.Columns[i].sparse = sparse && c.Use == AsNumber && !s.stats[i].rare
 	}
 }
 

@@ -67,11 +67,10 @@ type entry struct {
 type Losses struct {
 	Refused uint64 // because the table was full
 	Evicted uint64 // an estimate, for ids that recur too rarely and irregularly to be established
-	Skipped uint64 // by the owner of the table; see Skip
 }
 
 // Total returns the number of all lost updates.
-func (l Losses) Total() uint64 { return l.Refused + l.Evicted + l.Skipped }
+func (l Losses) Total() uint64 { return l.Refused + l.Evicted }
 
 // New returns an empty index with the limit Plain. It calls evict for each id that it gives up.
 func New(usual int, evict func(id string)) *Index {
@@ -121,9 +120,6 @@ func (x *Index) Touch(id []byte) bool {
 	}
 	return admitted
 }
-
-// Skip counts updates that the owner of the table has left out, because one datum has too many.
-func (x *Index) Skip(updates int) { x.losses.Skipped += uint64(updates) }
 
 // Merge is like Touch for an id in the result of a MIX, which shows that it has had at least some updates.
 func (x *Index) Merge(id []byte, updates float64) bool {

@@ -16,6 +16,7 @@ type declaration struct {
 	kind     cell.Kind
 	spelling *cell.Spelling // nil for plain numbers, times in ISO 8601 without a zone, and the usual marks for missing values
 	target   bool
+	sparse   bool
 }
 
 // of returns the declaration of a key, which is zero if there is none. The members of an ignored object are ignored.
@@ -52,7 +53,7 @@ func Split(cfg *config.Value) (Declared, *config.Value, error) {
 			return nil, nil, config.Invalid(fmt.Sprintf(`the column %.100q has "ngrams", which need a classifier or regression `+
 				`with "edition": 3, the method "adaptive" and the converter "auto"`, c.Key))
 		}
-		d := declaration{kind: c.Kind, target: c.Target}
+		d := declaration{kind: c.Kind, target: c.Target, sparse: c.Sparse}
 		if !c.IsPlain() {
 			d.spelling = &c.Spelling
 		}
@@ -67,7 +68,12 @@ func (t *Table) Declare(cfg *config.Value) (use func(), err error) {
 		return func() {}, nil
 	}
 	all, _, err := Split(cfg)
-	return func() { t.declared.Store(&all) }, err
+	return func() { t.use(all) }, err
+}
+
+func (t *Table) use(all Declared) {
+	t.sparse.Store(new(all.sparseKeys()))
+	t.declared.Store(&all)
 }
 
 // Empty implements declarations.Reader.

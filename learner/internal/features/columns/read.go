@@ -43,6 +43,7 @@ var errTooMany = fmt.Errorf("a datum has more than %d values, not counting the e
 // many, if a vector does not fit its column, or with a *finite.Error if a number is not finite.
 func (t *Table) Read(d *datum.Datum, r *Row) error {
 	r.Release()
+	d = t.withZeros(d)
 	r.layout.arrange(t, d)
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -288,6 +289,12 @@ func (t *Table) readValue(c *column, v *value, r *Row) {
 	}
 
 	text := bytes.TrimSpace(v.text)
+	// A model that has learned such dates as strings keeps reading them so, because its rows and weights have their words.
+	if mayBeTime := c.kind == cell.Time || c.kind == cell.Unknown && !t.literal; mayBeTime && v.form == stringForm {
+		if iso, ok := cell.OrderedDateToISO(text); ok {
+			text = []byte(iso)
+		}
+	}
 	if isString(c.kind) && (c.declared || t.literal) || t.literal && v.form == stringForm && c.kind != cell.Number && c.kind != cell.Time {
 		t.addString(c, v, cell.Unknown, r)
 		return

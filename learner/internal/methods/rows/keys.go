@@ -78,7 +78,8 @@ type Key struct {
 	spelling *cell.Spelling
 	target   bool
 	ngrams   bool
-	_        [24]byte // aligns keys with cache lines
+	sparse   bool
+	_        [23]byte // aligns keys with cache lines
 }
 
 // Declared reports whether the key has a permanent kind.
@@ -90,8 +91,9 @@ type keys struct {
 	source       *Source
 	declarations *Declarations // by which the keys were made
 	byName       map[string]*Key
-	bytes        int // of the names and their Keys
-	start        Key // precedes the first key of a datum
+	bytes        int    // of the names and their Keys
+	sparse       []*Key // see sparseKeys; nil until that is called
+	start        Key    // precedes the first key of a datum
 }
 
 const (
@@ -123,7 +125,7 @@ func (k *keys) named(name []byte) *Key {
 	key.Array = key
 	if d := (*k.declarations)[key.Name]; d != nil && !(d.Guessed && d.Kind == cell.Ignored) {
 		key.kind, key.guessed, key.target, key.spelling = d.Kind, d.Guessed, d.Target, &d.Spelling
-		key.ngrams = d.NGrams
+		key.ngrams, key.sparse = d.NGrams, d.Sparse
 	} else if n := cell.Base(name); n < len(name) {
 		a := k.named(name[:n])
 		key.Array, key.spelling = a, a.spelling
