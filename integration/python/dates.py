@@ -107,6 +107,12 @@ class Dates(unittest.TestCase):
         versions = ["2024.1.1"] * 6000 + ["2023.3.2", "2024.1.4", "2024.2.1"]
         self.assertEqual(notations(pd.DataFrame({"app": versions, "date": versions})), {"date": "ymd"})
 
+    def test_periods_are_times(self):
+        months = pd.period_range("2012-01", periods=24, freq="M")
+        table = pd.DataFrame({"month": months, "text": months.astype(str), "quarter": months.asfreq("Q"),
+                              "year": months.asfreq("Y"), "season": ["2011-12", "2012-13"] * 12})
+        self.assertEqual(notations(table), dict.fromkeys(["month", "text", "quarter", "year"], "period"))
+
     def test_declarations(self):
         american = list(TIMES.strftime("%m/%d/%Y"))
         self.assertEqual(notations([{"order": {"n": 1, "at": text}} for text in american]), {"order/at": "mdy"})

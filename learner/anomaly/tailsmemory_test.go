@@ -68,20 +68,21 @@ func TestTailsAtItsMemoryLimit(t *testing.T) {
 	})
 }
 
-func TestTailsReportsDataThatAreTooWideForSeries(t *testing.T) {
-	var log strings.Builder
-	env := goldentest.Env(false)
-	env.Log = slog.New(slog.NewTextHandler(&log, nil))
-	add := goldentest.Direct(goldentest.Build(t, New, `{"edition": 3, "method": "tails"}`, env), "add")
+func TestTailsFollowsEachNumberOfAWideDatum(t *testing.T) {
+	const numbers = 1500
+	e := goldentest.Build(t, New, `{"edition": 3, "method": "tails"}`, goldentest.Env(false))
 
 	pairs := []goldentest.Value{"at", "2026-03-01T00:00:00Z"}
-	for numbers := 1; numbers <= 101; numbers++ {
-		pairs = append(pairs, fmt.Sprint("load", numbers), 1.0)
-		if _, err := add(goldentest.Append(nil, goldentest.List{datumOf(pairs...)})); err != nil {
-			t.Fatal(err)
-		}
-		if warned := strings.Contains(log.String(), "more than 100 numbers"); warned != (numbers > 100) {
-			t.Fatalf("with %d numbers, the log has: %s", numbers, &log)
-		}
+	for i := range numbers {
+		pairs = append(pairs, fmt.Sprint("load", i), 1.0)
+	}
+	if _, err := goldentest.Direct(e, "add")(goldentest.Append(nil, goldentest.List{datumOf(pairs...)})); err != nil {
+		t.Fatal(err)
+	}
+
+	status := map[string]string{}
+	e.Status(func(key, value string) { status[key] = value })
+	if status["num_series"] != fmt.Sprint(numbers) || status["dropped_points"] != "0" {
+		t.Errorf("the status is %v", status)
 	}
 }

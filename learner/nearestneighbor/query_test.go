@@ -41,7 +41,7 @@ func embedding(r *rand.Rand, length int) []float64 {
 func TestQueryMustShareAColumn(t *testing.T) {
 	v := embedding(rand.New(rand.NewPCG(1, 1)), 32)
 	row := client.Datum{"v": v, "views": 3, "title": "how to replace a lost card"}
-	lenient := withRows(t, `{"edition": 3, "method": "euclid"}`, row)
+	usual := withRows(t, `{"edition": 3, "method": "euclid"}`, row)
 	strict := withRows(t, `{"edition": 3, "method": "cosine", "parameter": {"strict": true}}`, row)
 	empty := withRows(t, `{"edition": 3, "method": "cosine", "parameter": {"strict": true}}`)
 
@@ -59,15 +59,45 @@ func TestQueryMustShareAColumn(t *testing.T) {
 		"a new word":           {client.Datum{"title": "refund"}, 1},
 		"one known key":        {client.Datum{"views": "0", "likes": 1}, 1},
 	} {
-		if got, err := lenient.NeighborRowFromDatum(t.Context(), c.query, 1); err != nil || len(got) != c.found {
-			t.Errorf("%s finds %v, %v; want %d rows", name, got, err, c.found)
-		}
-		_, err := strict.SimilarRowFromDatum(t.Context(), c.query, 1)
-		if refused := strings.Contains(fmt.Sprint(err), "get_columns"); refused != (c.found == 0) {
-			t.Errorf("%s has the error %v in a strict model", name, err)
+		for _, model := range []client.NearestNeighbor{usual, strict} {
+			got, err := model.NeighborRowFromDatum(t.Context(), c.query, 1)
+			if refused := strings.Contains(fmt.Sprint(err), "get_columns"); refused != (c.found == 0) || len(got) != c.found {
+				t.Errorf("%s finds %v, %v; want %d rows", name, got, err, c.found)
+			}
 		}
 		if _, err := empty.SimilarRowFromDatum(t.Context(), c.query, 1); err != nil {
 			t.Errorf("%s fails without rows: %v", name, err)
+		}
+	}
+}
+
+func TestNamesDoNotChangeNeighbors(t *testing.T) {
+	rows := documents(40, 32)
+	neighbors := func(suffix, word string) []client.RowScore {
+		var renamed []client.Datum
+		for i, row := range rows {
+			d := client.Datum{"mail" + suffix: fmt.Sprint(i%4, word)}
+			for key, value := range row {
+				d[key+suffix] = value
+			}
+			renamed = append(renamed, d)
+		}
+		model := withRows(t, `{"method": "euclid"}`, renamed...)
+		byID, err := model.NeighborRowFromID(t.Context(), "0", 9)
+		if err != nil {
+			t.Fatal(err)
+		}
+		partial, err := model.NeighborRowFromDatum(t.Context(), only(renamed, "v"+suffix, "title"+suffix)[0], 9)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return append(byID, partial...)
+	}
+
+	same := func(a, b client.RowScore) bool { return a.ID == b.ID && math.Abs(a.Score-b.Score) < 1e-4 }
+	for _, c := range [][3]string{{" ($)"}, {"$"}, {"@str"}, {"@standard"}, {"", "@standard", "@other"}, {"", "@b#c/d", "-b-c-d"}} {
+		if got, want := neighbors(c[0], c[1]), neighbors("", c[2]); !slices.EqualFunc(got, want, same) {
+			t.Errorf("%q: got %v, want %v", c, got, want)
 		}
 	}
 }

@@ -62,7 +62,7 @@ func ParseFile(c *cli.Context) (o dataset.Options, decimal string, err error) {
 	o = dataset.Options{
 		Format: dataset.Format(c.String("input-format")), Header: c.String("header"), Skip: c.Int("skip"), Sheet: c.String("sheet"),
 		NoQuotes: c.String("quotes") == "no", Escape: escapes[c.String("quotes")], SkipBadLines: c.String("bad-lines") == "skip",
-		Record: dataset.Record{Path: c.String("record"), Raw: c.Bool("raw_types")}, Label: c.String("label"),
+		Record: dataset.Record{Path: c.String("record"), Raw: c.Bool("raw_types")}, Label: c.String("label"), Ignore: c.StringSlice("ignore"),
 	}
 	if c.IsSet("missing") {
 		o.Missing = slices.DeleteFunc(append([]string{}, c.StringSlice("missing")...), func(mark string) bool { return mark == "" })

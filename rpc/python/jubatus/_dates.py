@@ -28,6 +28,7 @@ _OFFSET = r" *(?:z|utc|gmt)?(?:[-+]\d\d?(?::?\d\d)?)?"
 _DATE = re.compile(rf"(?:{_WEEKDAY}[., ]*)?{_FIELD}{_FIELD}(\d{{1,4}})(?!\d)([日일]?)"
                    rf"(?: *[(（](?:{_WEEKDAY}|[月火水木金土日])[)）])?[., ]*(?:(?:t|at |- |:)?{_CLOCK}{_OFFSET})?", re.ASCII)
 _ISO = re.compile(r"\d{4}-\d\d-\d\d(?:[t ](?:[01]?\d|2[0-3]):\d\d[-+:.,\dz utc]*)?", re.ASCII)
+_PERIOD = re.compile(r"(?:19|20)\d\d(?:-(?:0[1-9]|1[0-2])|-?q[1-4])", re.ASCII)
 _LONGEST = 64
 
 
@@ -81,6 +82,7 @@ class _Evidence:
     def __init__(self) -> None:
         self.iso = 0
         self.dates = 0  # that are not in ISO 8601
+        self.periods = 0  # months, quarters and years
         self.others = 0
         self.shown: Optional[str] = None  # by the first date that shows its own order
         self.codes = _codes.Evidence()
@@ -98,11 +100,22 @@ class _Evidence:
         elif isinstance(value, datetime.date):
             self.iso += 1
             self.codes.add_iso(str(value))
+        elif type(value).__name__ == "Period":
+            self._add_period(str(value).lower())
         elif not _is_missing(value):
             self.others += 1
 
+    def _add_period(self, text: str) -> None:
+        if text.isdigit():  # a year
+            self.periods += 1
+        else:
+            self._add_text(text)
+
     def _add_text(self, text: str) -> None:
         if text in _MISSING:
+            return
+        if _PERIOD.fullmatch(text):
+            self.periods += 1
             return
         if _ISO.fullmatch(text):
             self.iso += 1
@@ -128,10 +141,13 @@ class _Evidence:
         self.last.add(int(fields[2]))
         self.long_years |= len(fields[2]) == 4
 
+    def has_periods(self) -> bool:
+        return self.periods > 0 and self.periods >= _USUAL * (self.periods + self.iso + self.dates + self.others)
+
     def has_dates(self) -> bool:
         times = self.iso + self.dates
         too_few = not self.shown and not self.long_years and len(self.examples) < _FEW_CODES
-        return self.dates > 0 and times >= _USUAL * (times + self.others) and not too_few
+        return self.dates > 0 and times >= _USUAL * (times + self.periods + self.others) and not too_few
 
     def like_codes(self, key: str) -> bool:
         return self.codes.like_codes(key, self._possible() if self.examples else ["ymd"])
@@ -155,9 +171,9 @@ class _Evidence:
 
     def settled(self) -> bool:
         """Reports whether further values are unlikely to change the result."""
-        if self.others >= _ENOUGH_OTHERS and self.others > self.iso + self.dates:
+        if self.others >= _ENOUGH_OTHERS and self.others > self.iso + self.dates + self.periods:
             return True
-        if self.iso + self.dates < _ENOUGH_DATES:
+        if self.iso + self.dates + self.periods < _ENOUGH_DATES:
             return False
 
         # The first rows of a log may all have one version.
@@ -170,11 +186,11 @@ def of(table: Table, columns: Columns, wanted: Callable[[str], bool]) -> Dict[st
     if table.sparse:
         return {}
 
-    dated = {key: evidence for key, evidence in sorted(_scan(table, columns).items())
-             if evidence.has_dates() and not evidence.like_codes(key)}
+    scanned = sorted(_scan(table, columns).items())
+    dated = {key: evidence for key, evidence in scanned if evidence.has_dates() and not evidence.like_codes(key)}
     proven: List[str] = list(filter(None, {evidence.notation() for evidence in dated.values() if evidence.examples}))
 
-    chosen = {}
+    chosen = {key: "period" for key, evidence in scanned if evidence.has_periods() and wanted(key)}
     for key in filter(wanted, dated):
         notation = dated[key].notation()
         if notation is None and len(proven) == 1 and not dated[key].misfits[proven[0]]:

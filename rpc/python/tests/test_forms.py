@@ -101,6 +101,12 @@ class FormsTest(unittest.TestCase):
             self.become(other)
             self.assertEqual(self.sent(ROW), PRESENT)
 
+    def test_pairs_stay_an_array_for_a_model_that_has_learned_one(self):
+        self.become(column("m[0][1]"))
+        self.assertEqual(self.sent({"m": [("a", 1)]}), {"m[0][0]": "a", "m[0][1]": 1})
+        self.become()
+        self.assertEqual(self.sent({"m": [("a", 1)]}), {"m/a": 1})
+
     def test_longer_array_than_the_learned_ones(self):
         self.become(column("way[0][0]"))
         self.assertEqual(self.sent({"way": [None, Point(1, 2)]}), {"way[1][0]": 1, "way[1][1]": 2})
@@ -114,7 +120,7 @@ class FormsTest(unittest.TestCase):
         unknown_method = 1
         for self.error in unknown_method, "the model has no columns":
             self.expire()
-            self.assertUncertain(ROW, PRESENT)
+            self.assertEqual(self.sent(ROW), PRESENT)
             self.sent(ROW)
         self.assertEqual(self.fetches, 2)
 

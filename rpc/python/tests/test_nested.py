@@ -2,6 +2,7 @@
 
 import collections
 import dataclasses
+import enum
 import unittest
 import warnings
 
@@ -59,9 +60,17 @@ class NestedTest(unittest.TestCase):
         with self.assertRaisesRegex(ValueError, "indices"):
             Datum.of({"v": SparseVector(2, [2], [5.0])})
 
-    def test_pairs_remain_arrays(self):
+    def test_pairs_are_a_map(self):
+        self.assertEqual(dict(Datum.of({"m": [("a", 1), ("b", [("c", 2)])]})), {"m/a": 1, "m/b/c": 2})
+        self.assertEqual(dict(Datum.of({"m": [["a", 1]]})), {"m[0][0]": "a", "m[0][1]": 1})
+
+    def test_pairs_with_a_repeated_key_remain_arrays(self):
         with self.assertWarnsRegex(UserWarning, "If it is a map"):
-            self.assertEqual(dict(Datum.of({"m": [("a", 1)]})), {"m[0][0]": "a", "m[0][1]": 1})
+            self.assertEqual(dict(Datum.of({"m": [("a", 1), ("a", 2)]}))["m[1][1]"], 2)
+
+    def test_member_of_an_enum_is_its_value(self):
+        red = enum.Enum("Color", {"RED": "r"}, type=str).RED
+        self.assertEqual(dict(Datum.of({"c": red, "all": [red], "by": {red: 1}})), {"c": "r", "all[0]": "r", "by/r": 1})
 
     def test_bytes_remain_binary(self):
         self.assertEqual(Datum.of({"a": {"b": b"text"}}).binary_values, [("a/b", b"text")])

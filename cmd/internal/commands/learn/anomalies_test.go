@@ -70,17 +70,23 @@ func TestPredictRowByRowListsALastingFault(t *testing.T) {
 	}
 }
 
+// Each row has another pair of recurring strings, and so another series, until there are too many of these.
 func TestWarningAboutDroppedPoints(t *testing.T) {
-	header := "at"
+	header, numbers := "at,shop,till", ""
 	for i := range 101 {
 		header += fmt.Sprint(",load", i)
+		numbers += fmt.Sprintf(",%d.5", i%7)
 	}
-	var rows []string
-	for day := range 10 {
-		rows = append(rows, fmt.Sprint("2024-05-", 10+day, strings.Repeat(fmt.Sprintf(",%d.5", day*day%7), 101)))
+	table := func(rows int) string {
+		return repeat(header, rows, func(i int) string {
+			return fmt.Sprintf("2024-05-10 %02d:%02d,s%d,t%d%s", i/60, i%60, i%17, i%19, numbers)
+		})
 	}
-	folder(t, map[string]string{"a.csv": csvOf(header, rows)})
+	folder(t, map[string]string{"few.csv": table(10), "many.csv": table(300)})
 
-	_, _, stderr := execute("", "a.csv", "--type", "anomaly")
-	expect(t, stderr, "about 1,010 numbers were compared with other rows")
+	for file, warns := range map[string]bool{"few.csv": false, "many.csv": true} {
+		if _, _, stderr := execute("", file, "--type", "anomaly"); strings.Contains(stderr, "numbers were compared with other rows") != warns {
+			t.Errorf("%s: %s", file, stderr)
+		}
+	}
 }

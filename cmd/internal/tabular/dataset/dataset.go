@@ -70,6 +70,7 @@ type Options struct {
 	Format  Format   // empty if the format is to be guessed
 	Names   []string // probable names of columns; an empty one stands for an unknown label
 	Keys    []string // names by which options or the model refer to columns; see layout.Hints
+	Ignore  []string // the names or numbers of the columns that the user leaves out
 	Label   string   // the name that the user has given for the label's column; may be empty
 	Missing []string // the marks for missing values; nil for the usual ones
 

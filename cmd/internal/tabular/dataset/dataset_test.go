@@ -57,7 +57,7 @@ func TestRead(t *testing.T) {
 		{"LIBSVM", "+1 1:0.5 3:1 # comment\n-1 2:2\n", dataset.Options{}, "label=+1 1:0.5 3:1\nlabel=-1 2:2\n"},
 		{"LIBSVM for ranking", "2 qid:1 1:5\n", dataset.Options{}, "label=2 1:5\n"},
 		{"VW", "1 |n price:2 old house |s:2 x:3\n-1 0.5 'tag|n new\n| price:1 a b\n", dataset.Options{},
-			"label=1 n/price:2 n=\"old house\" s/x:6\nlabel=-1 n=\"new\"\nprice:1 text=\"a b\"\n! line 2: has an importance weight, which is ignored\n"},
+			"label=1 n/price:2 n=\"old house\" s/x:6\nlabel=-1 |importance:0.5 n=\"new\"\nprice:1 text=\"a b\"\n"},
 	} {
 		got, err := datasettest.Render(strings.NewReader(test.text), test.options)
 		if diff := cmp.Diff(test.want, got); diff != "" || err != nil {

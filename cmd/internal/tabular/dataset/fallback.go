@@ -49,6 +49,14 @@ func (f *Fallback) Explain(err error) error {
 	return fmt.Errorf("%w\n%s", err, f.advice())
 }
 
+// CheckWhole returns an error if reading the input as a table cuts lines that are probably texts.
+func (f *Fallback) CheckWhole(d *Reader) error {
+	if f == nil || f.format != Lines || d.named || d.separatedBy == 0 || d.names.Len() < 2 {
+		return nil
+	}
+	return fmt.Errorf("the model has one text, but the lines would be cut at their %s. If they are a table, add --header no", separatorNames[d.separatedBy])
+}
+
 // Accept notes that the command uses the input as a table, and warns if that is probably not meant.
 func (f *Fallback) Accept(d *Reader) {
 	if f == nil {
@@ -59,12 +67,8 @@ func (f *Fallback) Accept(d *Reader) {
 		f.stream.StopRecording()
 	}
 
-	switch {
-	case f.format == FastText || f.format == Folders && !d.named:
+	if f.format == FastText || f.format == Folders && !d.named {
 		d.general = append(d.general, "the input is read as a table. "+f.advice())
-	case f.format == Lines && !d.named && d.separatedBy != 0 && d.names.Len() > 1:
-		mark := separatorNames[d.separatedBy]
-		d.general = append(d.general, fmt.Sprintf("the lines are cut at their %s, so the model gets only a part of each. %s", mark, f.advice()))
 	}
 }
 
@@ -109,6 +113,10 @@ func (f *Fallback) examine(d *Reader, start []byte, o Options) {
 	case texts.AreFastText(lines):
 		f.format = FastText
 	case f.known(o).AreTable(lines):
+		// Punctuation without spaces suggests a table, but no field is a label or a name.
+		if f.Lines && d.format == CSV && !f.known(o).HaveFields(lines) {
+			f.format, f.doubtful = Lines, true
+		}
 	case f.labeled:
 		f.format = Folders
 	case f.Lines:

@@ -11,6 +11,9 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cell"
 )
 
+// Importance is the column with the weights of Vowpal Wabbit text that are not 1. No feature can have a bar in its name.
+const Importance = "|importance"
+
 // openSparse reads formats with a row in each line.
 func (d *Reader) openSparse(parse func(line string, row *sparseRow) error, o Options) {
 	d.named = true
@@ -168,7 +171,9 @@ func (d *Reader) vw(line string, row *sparseRow) error {
 	}
 	if len(words) > 1 {
 		if weight, err := strconv.ParseFloat(words[1], 64); err == nil && weight != 1 {
-			d.notes.Add(rowdata.Importance, d.lines.Number(), "")
+			if err := row.add(Importance, weight); err != nil {
+				return err
+			}
 		}
 	}
 	for part := range strings.SplitSeq(rest, "|") {

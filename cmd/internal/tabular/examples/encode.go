@@ -2,6 +2,7 @@ package examples
 
 import (
 	"cmp"
+	"fmt"
 	"math"
 	"strings"
 
@@ -31,6 +32,7 @@ const (
 	isNumber      // strings are read as numbers with a decimal point
 	isLabel
 	isWeight
+	isLateWeight // importance weights that the model does not take, because the first rows have none
 	isRowID
 	isDropped
 )
@@ -85,6 +87,8 @@ func (c *Converter) addTargets() {
 			t.role = isRowID
 		case t.Use == leftOut || t.Use == asWeight:
 			t.role = isDropped
+		case t.Name == dataset.Importance:
+			t.role = isLateWeight
 		case c.Format().Sparse() || t.Use == AsTime || t.rare:
 		case t.Use != AsNumber:
 			t.role = isText
@@ -152,6 +156,11 @@ type entry struct {
 func (c *Converter) entry(x *Example, t *target, v *dataset.Value) (e entry, ok bool) {
 	switch t.role {
 	case isDropped:
+		return e, false
+	case isLateWeight:
+		if c.learns {
+			x.Err = cmp.Or(x.Err, fmt.Errorf("%s: %w", c.Where(x.Row.Line), errImportance))
+		}
 		return e, false
 	case isRowID:
 		x.ID = Text(v)

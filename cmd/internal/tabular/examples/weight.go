@@ -12,11 +12,23 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wire/declared"
 )
 
+var errImportance = fmt.Errorf(`the rows have importance weights, which need the method "adaptive" and "columns": {%[1]q: "weight"}; `+
+	"to learn without them, add --ignore '%[1]s'", dataset.Importance)
+
 // weightOf returns the name of a table's column of weights, or "": the one that the user has chosen, or that the
-// model declares. With fixed, the model cannot get other declarations.
-func (k *Knowledge) weightOf(t *table.Table, chosen string, fixed bool) (string, error) {
+// model declares, or the importance of Vowpal Wabbit text. With fixed, the model cannot get other declarations.
+func (k *Knowledge) weightOf(t *table.Table, chosen string, ignored []string, fixed bool) (string, error) {
 	i := slices.IndexFunc(k.declared, func(d declared.Column) bool { return d.Kind == cell.Weight })
+	_, hasImportance := t.Index(dataset.Importance)
 	switch {
+	case hasImportance && chosen == "" && slices.Contains(ignored, dataset.Importance):
+		return "", nil
+	case hasImportance && chosen == "":
+		takesWeights := i < 0 && k.Guessing && !fixed || i >= 0 && k.declared[i].Key == dataset.Importance
+		if !takesWeights {
+			return "", errImportance
+		}
+		return dataset.Importance, nil
 	case chosen != "" && !k.Guessing:
 		return "", errors.New(`--weight needs a single classifier or regression with "edition": 3, the method "adaptive" and no converter of its own`)
 	case i < 0 && chosen != "" && fixed:
@@ -47,7 +59,7 @@ func (s *schema) findWeight(t *table.Table, name string, uses []string) (err err
 	switch s.weight, err = s.find(t, name); {
 	case err != nil:
 		return err
-	case t.Format().Sparse():
+	case t.Format().Sparse() && name != dataset.Importance:
 		return errors.New("a feature of LIBSVM or Vowpal Wabbit text cannot be the weight")
 	case s.weight == s.Label || uses[s.weight] != "":
 		return fmt.Errorf("the column %q cannot be used in two ways", name)

@@ -21,6 +21,9 @@ func OpenAccepted(ctx context.Context, names []string, stdin io.Reader, o datase
 		err = t.Stopped
 	}
 	if err == nil {
+		err = o.Fallback.CheckWhole(t.Reader)
+	}
+	if err == nil {
 		err = accept(t)
 	}
 

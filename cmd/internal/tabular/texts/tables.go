@@ -52,6 +52,11 @@ func (k Known) AreTable(lines []string) bool {
 	return len(lines) > 1 && 2*(rows+alike) > len(lines)
 }
 
+// HaveFields reports whether one of some lines is a header, or has a field that no sentence would have.
+func (k Known) HaveFields(lines []string) bool {
+	return slices.ContainsFunc(lines, k.IsHeader) || slices.ContainsFunc(lines, k.hasFields)
+}
+
 // maxTitles is how many lines can be above a header.
 const maxTitles = 3
 

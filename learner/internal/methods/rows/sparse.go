@@ -1,6 +1,10 @@
 package rows
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/jubatus/jubatus-go/internal/cell"
+)
 
 // addZeros adds a 0 for each sparse column that a datum lacks. A datum with only undeclared keys gets none, so that a
 // model still notices if it knows none of them.

@@ -348,10 +348,11 @@ func TestScores(t *testing.T) {
 func TestKinds(t *testing.T) {
 	for name, want := range map[string]kind{
 		"x@standard": standard, "x@num": plain, "v[3]@num": plain, "x@str$3": plain, "17": plain,
-		"t$word": word, "t$a@b.org": word, "t$x@standard": word, "@type$a": word,
+		"t$word": word, "t$a@b.org": word, "t$x@standard@Key1": word, "@type$a": word,
+		"p ($)@standard": standard, "v$[3]@num": plain, "x@str$3@Key5": word, "t$a@b#c/d@Key1": word, "x@Key1": plain,
 		"t$a@space#bin/bin": plain, "t$a@b.org@str#tf/idf": plain, "x@standard&y@standard/mul": plain,
 	} {
-		if got, _ := kindOf([]byte(name)); got != want {
+		if got, _ := fv.KindOf([]byte(name)); got != want {
 			t.Errorf("%s is of kind %d, want %d", name, got, want)
 		}
 	}

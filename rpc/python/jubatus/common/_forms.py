@@ -64,6 +64,7 @@ class _Cache:
         self.name = name
         self._expiry = -math.inf
         self._evidence: Optional[Evidence] = None
+        self._lacks_columns = False  # whether the model records none, as in edition 1
         self._choices: Dict[Tuple[str, _earlier.Change], bool] = {}  # those that follow from the evidence
         self._spellings: Dict[str, bool] = {}  # the latest choice for each column of times
 
@@ -81,6 +82,7 @@ class _Cache:
             self._expiry = began
             return
         self._evidence = None if columns is None else Evidence(columns)
+        self._lacks_columns = columns is None
         self._choices = {}
 
         now = time.monotonic()
@@ -104,7 +106,8 @@ class _Cache:
             # Where few times repeat, a model's list of frequent values is empty now and then.
             if is_time and without_indexes(key) in self._spellings:
                 return self._spellings[without_indexes(key)]
-            _warn(key, "the model does not report that. It gets the form that clients send from 1.6.0 on")
+            if not self._lacks_columns:
+                _warn(key, "the model does not report that. It gets the form that clients send from 1.6.0 on")
             return False
 
         if counts.present and counts.earlier:

@@ -96,7 +96,7 @@ def _typed_maps(value: Any) -> Any:
 
 def _guessed_maps(value: Any) -> Any:
     """Converts the maps in a value of pandas, which has lost its type. Pairs of numbers may also be points."""
-    if _is_pairs(value, (str, bytes)) and len(dict(value)) == len(value):
+    if is_map(value):
         return _map(value, _guessed_maps)
     if type(value) is dict:
         return {key: _guessed_maps(element) for key, element in value.items()}
@@ -104,6 +104,15 @@ def _guessed_maps(value: Any) -> Any:
     warn_of_pairs(value, (int, datetime.date))
     has_objects = type(value).__name__ == "ndarray" and value.ndim > 0 and value.dtype.kind == "O"
     return [_guessed_maps(element) for element in value] if has_objects else value
+
+
+def is_map(value: Any) -> bool:
+    """Reports whether a value has the form in which Arrow returns a map with keys of text."""
+    return _is_pairs(value, (str, bytes)) and len(dict(value)) == len(value)
+
+
+def as_map(pairs: Any) -> Map:
+    return _map(pairs, lambda element: element)
 
 
 def _map(source: Any, convert: Callable[[Any], Any]) -> Map:

@@ -74,8 +74,11 @@ func TestTSVWithOtherSeparator(t *testing.T) {
 		"text\nyes, it is\nno, it is not\n": "",
 	} {
 		got, err := datasettest.Render(strings.NewReader(text), dataset.Options{Name: "rows.tsv"})
-		if err != nil || !strings.Contains(got, want) || want == "" && strings.Contains(got, "--separator") {
+		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %q, %v", text, got, err)
+		}
+		if _, err := datasettest.Render(strings.NewReader(text), dataset.Options{Name: "rows.tsv", Separator: '\t'}); err != nil {
+			t.Errorf("%q with tabs: %v", text, err)
 		}
 	}
 }

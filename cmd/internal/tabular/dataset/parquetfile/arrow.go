@@ -3,6 +3,7 @@ package parquetfile
 import (
 	"encoding/base64"
 	"encoding/binary"
+	"encoding/json"
 	"math"
 )
 
@@ -12,6 +13,7 @@ type arrowType struct {
 	zone        string  // the time zone of a timestamp
 	perSecond   float64 // how many units of a duration make a second; 0 for other types
 	categorical bool    // the column has a dictionary, like a category of pandas
+	frequency   string  // of the periods of pandas, such as M or Q-DEC
 }
 
 // Positions of fields in tables, and values, from Message.fbs and Schema.fbs of Apache Arrow.
@@ -19,7 +21,8 @@ const (
 	messageHeader                         = 2
 	schemaFields                          = 1
 	fieldTypeID, fieldType, fieldChildren = 2, 3, 5
-	fieldDictionary                       = 4
+	fieldDictionary, fieldMetadata        = 4, 6
+	pairKey, pairValue                    = 0, 1
 	timestampID, timestampZone            = 10, 1
 	durationID, durationUnit              = 18, 0
 )
@@ -59,12 +62,15 @@ func arrowTypes(schema string, n int) (types []arrowType) {
 
 func (f flatbuffer) arrowType(field int) (t arrowType) {
 	t.categorical = f.member(field, fieldDictionary) != 0
+	if f.metadata(field, "ARROW:extension:name") == "pandas.period" {
+		var period struct{ Freq string }
+		if json.Unmarshal([]byte(f.metadata(field, "ARROW:extension:metadata")), &period) == nil {
+			t.frequency = period.Freq
+		}
+	}
 	switch typ := f.child(field, fieldType); f[f.member(field, fieldTypeID)] {
 	case timestampID:
-		const maxZone = 64
-		if zone := f.child(typ, timestampZone); zone != 0 {
-			t.zone = string(f[zone+4:][:min(f.uint32(zone), maxZone)])
-		}
+		t.zone = f.text(typ, timestampZone)
 	case durationID:
 		t.perSecond = 1e3
 		if unit := f.member(typ, durationUnit); unit != 0 {
@@ -72,6 +78,18 @@ func (f flatbuffer) arrowType(field int) (t arrowType) {
 		}
 	}
 	return t
+}
+
+// metadata returns the value that a field's metadata have for a key, or "".
+func (f flatbuffer) metadata(field int, key string) string {
+	const maxPairs = 16 // shared offsets could repeat a long list for every field
+	pairs := f.child(field, fieldMetadata)
+	for i := 0; pairs != 0 && i < min(f.uint32(pairs), maxPairs); i++ {
+		if pair := f.follow(pairs + 4 + 4*i); f.text(pair, pairKey) == key {
+			return f.text(pair, pairValue)
+		}
+	}
+	return ""
 }
 
 // flatbuffer is data in the format of FlatBuffers. Its methods take and return positions, and panic
@@ -100,4 +118,13 @@ func (f flatbuffer) child(table, index int) int {
 		return f.follow(at)
 	}
 	return 0
+}
+
+// text returns the start of the string in a field of a table, or "" if it is absent.
+func (f flatbuffer) text(table, index int) string {
+	const longest = 64
+	if at := f.child(table, index); at != 0 {
+		return string(f[at+4:][:min(f.uint32(at), longest)])
+	}
+	return ""
 }

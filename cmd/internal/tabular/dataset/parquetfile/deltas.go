@@ -2,6 +2,7 @@ package parquetfile
 
 import (
 	"encoding/binary"
+	"errors"
 	"math"
 	"slices"
 	"strings"
@@ -9,6 +10,8 @@ import (
 	"github.com/parquet-go/parquet-go"
 	"github.com/parquet-go/parquet-go/format"
 )
+
+var errWideDeltas = errors.New("DuckDB stores its differences in 33 bits; write the file without PARQUET_VERSION V2, cast the column to BIGINT")
 
 // hasWideDeltas reports whether a column of 32 bits may have differences of 33 bits. DuckDB writes those, and parquet-go
 // decodes them wrongly, without an error.

@@ -96,7 +96,6 @@ func TestParquetTypes(t *testing.T) {
 		"instant":          {instant, nil, at, "v=2024-06-24T00:00:00Z\n"},
 		"offset":           {instant, zone("-03:30"), at, "v=2024-06-23T20:30:00-03:30\n"},
 		"damaged metadata": {instant, zone("-03:30")[:40], at, "v=2024-06-24T00:00:00Z\n"},
-		"unknown zone":     {instant, zone("Mars"), at, "v=2024-06-24T00:00:00Z\n! this machine does not know the time zone \"Mars\", so its times are in UTC\n"},
 		"decimal id":       {parquet.Decimal(0, 38, parquet.FixedLenByteArrayType(16)), nil, []any{id}, "v=1234567890123456789\n"},
 		"decimal":          {parquet.Decimal(3, 4, parquet.FixedLenByteArrayType(2)), nil, []any{[2]byte{0xff, 0xfb}, [2]byte{4, 0x65}}, "v:-0.005\nv:1.125\n"},
 		"uuid":             {parquet.UUID(), nil, []any{id}, "v=00000000-0000-0000-1122-10f47de98115\n"},
@@ -105,6 +104,9 @@ func TestParquetTypes(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			datasettest.Expect(t, stored(t, test.node, test.arrow, test.values...), dataset.Options{}, test.want)
 		})
+	}
+	if _, err := datasettest.Render(stored(t, instant, zone("Mars"), at...), dataset.Options{}); err == nil || !strings.Contains(err.Error(), `time zone "Mars"`) {
+		t.Errorf("an unknown zone has the error %v", err)
 	}
 	if _, err := time.LoadLocation("Asia/Tokyo"); err == nil {
 		datasettest.Expect(t, stored(t, instant, zone("Asia/Tokyo"), at...), dataset.Options{}, "v=2024-06-24T09:00:00+09:00\n")
@@ -222,7 +224,7 @@ func TestWideDeltasOfDuckDB(t *testing.T) {
 		name, writer string
 		node         parquet.Node
 		most         int32
-		warns        bool
+		refused      bool
 	}{
 		{"wide", "DuckDB", deltas, 1.8e9, true},
 		{"narrow", "DuckDB", deltas, 1e9, false},
@@ -240,9 +242,70 @@ func TestWideDeltasOfDuckDB(t *testing.T) {
 		}
 
 		got, err := datasettest.Render(bytes.NewReader(b.Bytes()), dataset.Options{})
-		if err != nil || strings.Contains(got, `"v" are probably misread`) != test.warns {
+		if (err != nil) != test.refused || test.refused && !strings.Contains(err.Error(), `"v" cannot be read: DuckDB`) {
 			t.Errorf("%s: got %q, %v", test.name, got, err)
 		}
+		got, err = datasettest.Render(bytes.NewReader(b.Bytes()), dataset.Options{Ignore: []string{"v"}})
+		if err != nil || test.refused && got != "\n\n" {
+			t.Errorf("%s, ignored: got %q, %v", test.name, got, err)
+		}
+	}
+}
+
+// periodSchema returns the message for a schema with one field of periods.
+func periodSchema(frequency string) []byte {
+	pair := func(key, value string) []byte {
+		return flatTable(flatVector(len(key), []byte(key)), flatVector(len(value), []byte(value)))
+	}
+	name, options := pair("ARROW:extension:name", "pandas.period"), pair("ARROW:extension:metadata", `{"freq": "`+frequency+`"}`)
+
+	// Each of the two offsets counts from its own position.
+	le := binary.LittleEndian
+	offsets := le.AppendUint32(le.AppendUint32(nil, 8+le.Uint32(name)), uint32(4+len(name))+le.Uint32(options))
+	const intID = 2
+	field := flatTable(nil, nil, intID, flatTable(), nil, nil, flatVector(2, slices.Concat(offsets, name, options)))
+	return slices.Concat([]byte{255, 255, 255, 255, 0, 0, 0, 0}, flatTable(4, 1, flatTable(nil, flatVector(1, field))))
+}
+
+// The numbers and the starts are those that pandas has for the periods around 2024-05-15 13:07.
+func TestPeriodsOfPandas(t *testing.T) {
+	for frequency, test := range map[string]struct {
+		ordinal int64
+		want    string
+	}{
+		"M": {652, "2024-05-01"}, "2M": {652, "2024-05-01"}, "Q-DEC": {217, "2024-04-01"}, "Q-MAR": {220, "2024-04-01"},
+		"A-DEC": {54, "2024-01-01"}, "Y-JUN": {54, "2023-07-01"}, "W-SUN": {2838, "2024-05-13"}, "W-MON": {2838, "2024-05-14"},
+		"D": {19858, "2024-05-15"}, "h": {476605, "2024-05-15T13:00:00"}, "min": {28596307, "2024-05-15T13:07:00"}, "?": {7, "7"},
+	} {
+		datasettest.Expect(t, stored(t, parquet.Int(64), periodSchema(frequency), test.ordinal), dataset.Options{}, "v="+test.want+"\n")
+	}
+
+	asNumbers := dataset.Options{Learned: map[string]bool{"v": true}}
+	datasettest.Expect(t, stored(t, parquet.Int(64), periodSchema("M"), int64(652)), asNumbers, "v=652\n")
+}
+
+func TestIndexOfPandas(t *testing.T) {
+	const index = "__index_level_0__"
+	for _, test := range []struct {
+		node    parquet.Node
+		learned map[string]bool
+		want    string
+	}{
+		{parquet.Int(32), nil, "v=1\n"},
+		{parquet.Date(), nil, index + "=1970-01-02 v=1\n"},
+		{parquet.Date(), map[string]bool{index: false}, index + "=1970-01-02 v=1\n"},
+		{parquet.Date(), map[string]bool{"v": true}, "v=1\n"},
+	} {
+		var b bytes.Buffer
+		w := parquet.NewWriter(&b, parquet.NewSchema("t", parquet.Group{index: test.node, "v": parquet.Int(32)}))
+		one := parquet.ValueOf(int32(1))
+		if _, err := w.WriteRows([]parquet.Row{{one.Level(0, 0, 0), one.Level(0, 0, 1)}}); err != nil {
+			t.Fatal(err)
+		}
+		if err := w.Close(); err != nil {
+			t.Fatal(err)
+		}
+		datasettest.Expect(t, bytes.NewReader(b.Bytes()), dataset.Options{Learned: test.learned}, test.want)
 	}
 }
 

@@ -21,7 +21,6 @@ const (
 	FewerFields    Remark = "has fewer fields than the table has columns; the last values count as missing"
 	RowNames       Remark = "has one name less than the rows have fields, so the first field is the name of the row"
 	RowsInQuotes   Remark = "has a value in quotes with several lines that look like rows; if they are, add --quotes no"
-	Importance     Remark = "has an importance weight, which is ignored"
 	SeveralLabels  Remark = "has several labels, of which only the first counts"
 	BinaryValue    Remark = "has bytes that are no text, which count as missing"
 	EmptyEnd       Remark = "skipped with all that follows, because there are no more values"

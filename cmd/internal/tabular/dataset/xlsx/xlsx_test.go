@@ -119,12 +119,15 @@ func TestFormulaResults(t *testing.T) {
 	const zero = `<c><f>A1</f><v>0</v></c>`
 	for _, test := range []struct {
 		first, second string
-		calculate     bool // whether the workbook asks for that
-		want          string
+		calculate     bool   // whether the workbook asks for that
+		want          string // empty if the column is refused
 	}{
-		{`<c><f>A1</f><v/></c>`, `<c t="str"><f>A1</f></c>`, false, "a=1\na=2\n! line 2: " + string(rowdata.NoResult) + "; also line 3\n"},
+		{`<c><f>A1</f><v/></c>`, `<c t="str"><f>A1</f></c>`, false, ""},
+		{`<c><f>A1</f></c>`, second, false, ""},
+		{first, `<c><f>SUM(B2)</f></c>`, false, "a=1 b=7\na=2\n! line 3: " + string(rowdata.NoResult) + "\n"},
 		{`<c t="str"><f>""</f><v></v></c>`, `<c><f>A1</f><v>2.5</v></c>`, false, "a=1\na=2 b=2.5\n"},
-		{zero, zero, true, "a=1 b=0\na=2 b=0\n! line 2: " + string(rowdata.ZeroResult) + "; also line 3\n"},
+		{zero, zero, true, ""},
+		{first, zero, true, "a=1 b=7\na=2 b=0\n! line 3: " + string(rowdata.ZeroResult) + "\n"},
 		{zero, zero, false, "a=1 b=0\na=2 b=0\n"},
 		{zero, `<c><f>A1</f><v>1</v></c>`, true, "a=1 b=0\na=2 b=1\n"},
 	} {
@@ -132,7 +135,21 @@ func TestFormulaResults(t *testing.T) {
 		if err := book.SetCalcProps(&excelize.CalcPropsOptions{FullCalcOnLoad: &test.calculate}); err != nil {
 			t.Fatal(err)
 		}
-		datasettest.Expect(t, saved(t, book, first, test.first, second, test.second), dataset.Options{}, test.want)
+		render := func(o dataset.Options) (string, error) {
+			return datasettest.Render(saved(t, book, first, test.first, second, test.second), o)
+		}
+		got, err := render(dataset.Options{})
+		refused := err != nil && strings.Contains(err.Error(), `"b" has formulas that were never calculated, as in row 2`)
+		if got != test.want || refused != (test.want == "") {
+			t.Errorf("%s %s: got %q, %v; want %q", test.first, test.second, got, err, test.want)
+		}
+
+		predicts := dataset.Options{Names: []string{"a"}, Learned: map[string]bool{"a": true}}
+		for _, withoutB := range []dataset.Options{{Ignore: []string{"b"}}, {Ignore: []string{"2"}}, predicts} {
+			if _, err := render(withoutB); err != nil {
+				t.Errorf("%s %s with %+v: %v", test.first, test.second, withoutB, err)
+			}
+		}
 	}
 }
 

@@ -1,0 +1,68 @@
+package engines_test
+
+import (
+	"fmt"
+	"math"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/jubatus/jubatus-go/learner/embedded"
+	"github.com/jubatus/jubatus-go/rpc/client"
+)
+
+// estimates returns those of a new regression for some queries, after it has learned 300 examples.
+func estimates(t *testing.T, config string, example func(i int) client.Observation, queries ...client.Datum) []float64 {
+	t.Helper()
+	c, err := embedded.Open(embedded.Config{Type: "regression", Text: config})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	for i := range 300 {
+		if _, err := c.Regression("").Train(t.Context(), example(i)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	got, err := c.Regression("").Estimate(t.Context(), queries...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return got
+}
+
+const linearRegression = `"method": "AROW", "parameter": {"regularization_weight": 1.0, "sensitivity": 0.01}, "converter": "auto"`
+
+func TestDatesThatShowTheirOrderAreTimes(t *testing.T) {
+	saturday := time.Date(2022, 1, 1, 0, 0, 0, 0, time.UTC)
+	for _, config := range []string{`{"method": "adaptive"}`, `{"method": "adaptive", "columns": {"day": "time"}}`, `{` + linearRegression + `}`} {
+		for _, layout := range []string{"2006/01/02", "02 Jan 2006", "January 2, 2006", "2006.01.02 15:04"} {
+			day := func(i int) client.Datum { return client.Datum{"day": saturday.AddDate(0, 0, i).Format(layout)} }
+			sales := func(i int) client.Observation { return client.Observation{Value: float64(max(2-i%7, 0)), Data: day(i)} }
+			if got := estimates(t, config, sales, day(301), day(304)); got[0]-got[1] < 1.5 {
+				t.Errorf("%s, %s: a Saturday and a Tuesday get %v, want 2 and 0", config, layout, got)
+			}
+		}
+	}
+}
+
+func TestAbsentNumberOfASparseColumnIsZero(t *testing.T) {
+	for _, method := range []string{`"method": "adaptive"`, linearRegression} {
+		config := `{` + method + `, "columns": {"a": {"kind": "number", "sparse": true}, "b": {"kind": "number", "sparse": true}}}`
+		sum := func(i int) client.Observation {
+			return client.Observation{Value: float64(i%3 + i%5), Data: client.Datum{"a": i % 3, "b": i % 5}}
+		}
+		got := estimates(t, config, sum, client.Datum{"a": 2}, client.Datum{"a": 2, "b": 0}, client.Datum{}, client.Datum{"a": 0, "b": 0}, client.Datum{"c": 1})
+		if got[0] != got[1] || got[2] != got[3] || math.Abs(got[0]-2) > 0.5 {
+			t.Errorf("%s: got %v", method, got)
+		}
+		if got[4] == got[3] {
+			t.Errorf("%s: a datum without a known key is taken for zeros", method)
+		}
+	}
+
+	_, err := embedded.Open(embedded.Config{Type: "regression", Text: `{"method": "adaptive", "columns": {"a": {"kind": "text", "sparse": true}}}`})
+	if !strings.Contains(fmt.Sprint(err), `cannot be "sparse"`) {
+		t.Errorf("a sparse text has the error %v", err)
+	}
+}

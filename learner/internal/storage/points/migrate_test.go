@@ -1,0 +1,65 @@
+package points
+
+import (
+	"maps"
+	"math/rand/v2"
+	"testing"
+
+	"github.com/jubatus/jubatus-go/learner/fv"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// packedByFirstDollar returns a column as format 9 has it.
+func packedByFirstDollar(data []datum) []byte {
+	c := New(false)
+	for _, d := range data {
+		for name := range d {
+			c.features.add([]byte(name), fv.KindByFirstDollar)
+		}
+	}
+	for row, d := range data {
+		c.Set(row, d.vector())
+	}
+	const header = 2 // the length of the array, and correctedKinds
+	return append(mpack.AppendArrayHeader(nil, 5), c.Pack(nil)[header:]...)
+}
+
+func unpacked(t *testing.T, b []byte) *Column {
+	t.Helper()
+	c, d := New(false), mpack.Decode(new(mpack.NewReader(b)))
+	if c.Unpack(d); d.Err() != nil {
+		t.Fatal(d.Err())
+	}
+	return c
+}
+
+func TestKindsAreCorrectedAtTheLoad(t *testing.T) {
+	flat := func(r *rand.Rand, i int) datum {
+		return datum{"price ($)@standard": float64(1000 * (i % 50)), "rooms@standard": float64(i % 3), "v$[0]@num": float64(1 + r.IntN(9)), "plan ($)$a": 1}
+	}
+	for _, rows := range []int{20, few + 50} {
+		data := generate(flat, rows)
+		migrated, want := unpacked(t, packedByFirstDollar(data)), fill(false, data)
+
+		for _, c := range []*Column{migrated, unpacked(t, migrated.Pack(nil))} {
+			for row, d := range data {
+				got := datum{}
+				for f, x := range c.Values(row) {
+					got[c.Name(f)] = x
+				}
+				if !maps.Equal(got, d) {
+					t.Fatalf("row %d is %v, want %v", row, got, d)
+				}
+			}
+
+			// A query has the word with its mark.
+			query := maps.Clone(data[7])
+			delete(query, "plan ($)$a")
+			query["plan ($)$a@Key8"] = 1
+			got, expected := c.Nearest(query.vector(), 3, nil), want.Nearest(data[7].vector(), 3, nil)
+			if got[0].Score != 0 || got[2] != expected[2] {
+				t.Errorf("%d rows: the neighbors are %v, want %v", rows, got, expected)
+			}
+		}
+	}
+}
