@@ -2,15 +2,14 @@ package cell
 
 import "bytes"
 
+// FewStrings is how many strings, such as "unknown", a column may begin with and still get dates as times.
+const FewStrings = 10
+
 // OrderedDateToISO rewrites a date that needs no notation because it shows its order, such as 2024/12/31 or 31 Dec 2024.
 // It returns false for all other texts, including those that are in ISO 8601 already.
 func OrderedDateToISO(text []byte) (string, bool) {
-	// Models call this for many strings, of which few are dates.
-	const shortest, longest = len("1Jan24"), 64
-	if len(text) < shortest || len(text) > longest || !bytes.ContainsAny(text, "0123456789") {
-		return "", false
-	}
-	if _, iso := ParseTime(text); iso {
+	const longest = 64 // spares the copy of a long text
+	if _, iso := ParseTime(text); iso || len(text) > longest || !bytes.ContainsAny(text, "0123456789") {
 		return "", false
 	}
 

@@ -42,6 +42,25 @@ func TestDatesThatShowTheirOrderAreTimes(t *testing.T) {
 			if got := estimates(t, config, sales, day(301), day(304)); got[0]-got[1] < 1.5 {
 				t.Errorf("%s, %s: a Saturday and a Tuesday get %v, want 2 and 0", config, layout, got)
 			}
+			iso := client.Datum{"day": saturday.AddDate(0, 0, 301).Format(time.DateOnly)}
+			if got := estimates(t, config, sales, day(301), iso); got[0] != got[1] {
+				t.Errorf("%s, %s: a day and its form in ISO 8601 get %v", config, layout, got)
+			}
+		}
+	}
+}
+
+func TestDatesStayStringsInAColumnOfStrings(t *testing.T) {
+	values := []string{"never", "unknown", "soon", "2022/01/01"}
+	for _, method := range []string{`"method": "adaptive"`, linearRegression} {
+		example := func(i int) client.Observation {
+			if i < 20 {
+				i = 0 // The strings come first, as in a stored model.
+			}
+			return client.Observation{Value: float64(i % 4 / 3), Data: client.Datum{"day": values[i%4]}}
+		}
+		if got := estimates(t, `{`+method+`}`, example, client.Datum{"day": "2022/01/01"}, client.Datum{"day": "2022-01-01"}); got[0] < 0.9 || got[1] > 0.8 {
+			t.Errorf("%s: the learned string and a time get %v", method, got)
 		}
 	}
 }

@@ -18,7 +18,7 @@ import (
 // unless the text fits the model that exists. stored is the configuration of that model, or "" if there is none.
 func Config(typ, text, stored string) string {
 	cfg, err := config.Parse([]byte(text))
-	if err != nil || !isOpen(typ, cfg) || durable.Keeps(typ, stored, cfg) {
+	if err != nil || !Open(typ, text) || durable.Keeps(typ, stored, cfg) {
 		return text
 	}
 	return WithEdition(text)
@@ -28,7 +28,11 @@ func Config(typ, text, stored string) string {
 // Jubatus 1.1 lacks. The configurations of that program keep edition 1, and so its answers.
 func Open(typ, text string) bool {
 	cfg, err := config.Parse([]byte(text))
-	return err == nil && isOpen(typ, cfg)
+	if err != nil || has(cfg, "edition") {
+		return false
+	}
+	converter, _ := cfg.Member("converter")
+	return has(cfg, "columns") || has(cfg, "max_keys") || isNewMethod(typ, member(cfg, "method")) || isNewConverter(converter)
 }
 
 // WithEdition adds the latest edition to a configuration that has other keys, but names no edition.
@@ -40,14 +44,6 @@ func WithEdition(text string) string {
 	before, members, _ := strings.Cut(text, "{")
 	indentation := members[:len(members)-len(strings.TrimLeft(members, " \t\r\n"))]
 	return fmt.Sprintf(`%s{%s"edition": %d,%s`, before, indentation, edition.Third, members)
-}
-
-func isOpen(typ string, cfg *config.Value) bool {
-	if has(cfg, "edition") {
-		return false
-	}
-	converter, _ := cfg.Member("converter")
-	return has(cfg, "columns") || has(cfg, "max_keys") || isNewMethod(typ, text(cfg, "method")) || isNewConverter(converter)
 }
 
 func isNewMethod(typ, method string) bool {
@@ -69,7 +65,7 @@ func isNewConverter(converter *config.Value) bool {
 	const standard = "standard"
 	rules, hasRules := converter.Member("num_rules")
 	ownTypes, _ := converter.Member("num_types")
-	isStandard := func(rule *config.Value) bool { return text(rule, "type") == standard }
+	isStandard := func(rule *config.Value) bool { return member(rule, "type") == standard }
 	return hasRules && slices.ContainsFunc(rules.Elems, isStandard) && !has(ownTypes, standard)
 }
 
@@ -78,8 +74,8 @@ func has(object *config.Value, name string) bool {
 	return ok
 }
 
-// text returns the string that is a member of an object, or "".
-func text(object *config.Value, name string) string {
+// member returns the string that is a member of an object, or "".
+func member(object *config.Value, name string) string {
 	if v, ok := object.Member(name); ok {
 		return v.Str
 	}

@@ -70,7 +70,7 @@ func TestPredictRowByRowListsALastingFault(t *testing.T) {
 	}
 }
 
-// Each row has another pair of recurring strings, and so another series, until there are too many of these.
+// Each pair of a shop and a till has its own series, which are too many and too irregular.
 func TestWarningAboutDroppedPoints(t *testing.T) {
 	header, numbers := "at,shop,till", ""
 	for i := range 101 {
@@ -78,11 +78,12 @@ func TestWarningAboutDroppedPoints(t *testing.T) {
 		numbers += fmt.Sprintf(",%d.5", i%7)
 	}
 	table := func(rows int) string {
+		r := rand.New(rand.NewPCG(1, 1))
 		return repeat(header, rows, func(i int) string {
-			return fmt.Sprintf("2024-05-10 %02d:%02d,s%d,t%d%s", i/60, i%60, i%17, i%19, numbers)
+			return fmt.Sprintf("2024-05-10 %02d:%02d,s%d,t%d%s", i/60, i%60, r.IntN(17), r.IntN(19), numbers)
 		})
 	}
-	folder(t, map[string]string{"few.csv": table(10), "many.csv": table(300)})
+	folder(t, map[string]string{"few.csv": table(10), "many.csv": table(1000)})
 
 	for file, warns := range map[string]bool{"few.csv": false, "many.csv": true} {
 		if _, _, stderr := execute("", file, "--type", "anomaly"); strings.Contains(stderr, "numbers were compared with other rows") != warns {

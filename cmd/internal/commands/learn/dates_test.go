@@ -91,7 +91,7 @@ func TestDatesThatStayTexts(t *testing.T) {
 	folder(t, map[string]string{
 		"short.csv": loads(40, germanTime), "long.csv": loads(60, germanTime),
 		"versions.csv": repeat("v;load", 60, func(i int) string { return fmt.Sprint("1.", 13+i%4, ".10;", i%17) }),
-		"first.json":   `{"method": "adaptive"}`,
+		"first.json":   `{"edition": 1, "method": "adaptive"}`,
 	})
 	for _, test := range [][2]string{
 		{"versions.csv", "--text"},

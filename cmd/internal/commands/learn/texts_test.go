@@ -82,7 +82,6 @@ func TestTextsThatAreValidTables(t *testing.T) {
 	for _, test := range []struct{ text, first, option string }{
 		{"what is the weather\nset an alarm\n", "what is the weather", ""},
 		{"ask me,alarm\nis it hot,weather\n", "ask me", ""},
-		{"please, set an alarm\nhello, play music\n", "please", "--input-format lines"},
 		{"__label__alarm wake me\n__label__music play it again\n", "__label__alarm wake me", "--input-format fasttext"},
 	} {
 		rows, warnings := predicted(t, test.text, "m.jubatus", "-")

@@ -108,7 +108,7 @@ func TestPredictWithFirstEdition(t *testing.T) {
 	omitted, _, _ := sparseTable(2, 200, 9, mixed)
 	shops := repeat("shop,y", 200, func(i int) string { return fmt.Sprintf("%d,%c", i%10, 'a'+i%2) })
 	folder(t, map[string]string{"a.svm": train, "b.svm": omitted, "a.csv": shops, "b.csv": shops,
-		"first.json": `{"method": "AROW", "parameter": {"regularization_weight": 1.0}, "converter": "auto"}`})
+		"first.json": `{"edition": 1, "method": "AROW", "parameter": {"regularization_weight": 1.0}, "converter": "auto"}`})
 	for ext, options := range map[string][]string{"svm": {"--ignore", "1"}, "csv": {"--label", "y", "--text", "shop"}} {
 		p := resultOf(t, "", append([]string{"a." + ext, "--config", "first.json", "--test", "b." + ext}, options...)...)
 		_, stderr := predicted(t, "", append([]string{"a.jubatus", "b." + ext}, options...)...)

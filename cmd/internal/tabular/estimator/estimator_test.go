@@ -37,7 +37,7 @@ func TestServerHasColumns(t *testing.T) {
 		want        bool
 	}{
 		{"classifier", `{"edition":2,"method":"adaptive"}`, true},
-		{"regression", `{"method":"adaptive"}`, false},
+		{"regression", `{"edition":1,"method":"adaptive"}`, false},
 		{"stat", `{"window_size":8}`, false},
 	} {
 		m, err := Open(x.typ, []byte(x.config), &examples.Knowledge{})

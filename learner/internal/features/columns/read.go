@@ -290,7 +290,8 @@ func (t *Table) readValue(c *column, v *value, r *Row) {
 
 	text := bytes.TrimSpace(v.text)
 	// A model that has learned such dates as strings keeps reading them so, because its rows and weights have their words.
-	if mayBeTime := c.kind == cell.Time || c.kind == cell.Unknown && !t.literal; mayBeTime && v.form == stringForm {
+	isNew := !c.declared && !t.literal && t.view(c.row).data <= cell.FewStrings
+	if (c.kind == cell.Time || isNew) && v.form == stringForm {
 		if iso, ok := cell.OrderedDateToISO(text); ok {
 			text = []byte(iso)
 		}

@@ -36,6 +36,7 @@ type Row struct {
 	Numbering uint64
 
 	wide      bool     // whether an undeclared column has a number in full-width digits
+	dates     []*Key   // of the dates that are both a time and a string
 	badWeight error    // matters only if the row is learned
 	strings   [][]byte // the members of sets, and the digits of long integers
 	text      []byte   // the memory of words and digits that are not in the datum

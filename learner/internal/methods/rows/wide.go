@@ -30,6 +30,21 @@ func (r *Row) ReadWideNumbers(hasNumbers func(*Key) bool) {
 	}
 }
 
+// ChooseDates keeps one reading of each date that shows its order, such as 2024/12/31. It stays a string in a column that
+// has mostly strings, because a stored model may know only its words. Otherwise it is a time.
+func (r *Row) ChooseDates(hasStrings func(*Key) bool) {
+	for _, key := range r.dates {
+		if hasStrings(key) {
+			r.Numbers = slices.DeleteFunc(r.Numbers, func(n Number) bool { return n.Key == key && n.Time })
+			continue
+		}
+		r.Categories = slices.DeleteFunc(r.Categories, func(c Category) bool { return c.Key == key })
+		r.Cells = slices.DeleteFunc(r.Cells, func(c Cell) bool { return c.Key == key })
+		r.Numbering = 0 // Features no longer matches the categories.
+	}
+	r.dates = nil
+}
+
 // dropWords removes those that a category has if a point or a sign divides it.
 func (r *Row) dropWords(key *Key) {
 	r.Cells = slices.DeleteFunc(r.Cells, func(c Cell) bool { return c.Key == key && c.Kind == cell.Category })

@@ -60,6 +60,8 @@ func TestCorrectQueriesAreNoSkew(t *testing.T) {
 		"longer trips":         scale("trip_meters", 1.5, 0),
 		"a growing number":     func(i int, x row) { x["age"] = float64(100 + 2*i) },
 		"daylight saving time": set("at", "2030-07-01T10:00:00-04:00"),
+		"another spelling":     set("at", "2024/01/10 10:00"),
+		"a date among strings": set("ride", "2024/01/10"),
 		"local times":          set("at", "2024-01-10 10:00"),
 		"one customer's hour":  func(_ int, x row) { x["age"], x["hour"] = 30.0, 9.0 },
 	} {

@@ -63,6 +63,9 @@ func summarize(data [][]byte, declarations rows.Declarations, columns []Examples
 func (q *queries) add(row *rows.Row) {
 	q.rows++
 	q.distinct[row.Print] = true
+	row.ChooseDates(func(key *rows.Key) bool {
+		return q.columns[key.Name] != nil && hasWords(q.columns[key.Name].examples.Kind)
+	})
 
 	for i := range row.Numbers {
 		if c := q.count(row.Numbers[i].Key); c != nil {

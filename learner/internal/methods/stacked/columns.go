@@ -236,6 +236,7 @@ func (t *catalog) addFrequent(c *column, key *rows.Key, value []byte, sampled bo
 // a vector does not fit its column.
 func (t *catalog) resolve(row *rows.Row) error {
 	row.ReadWideNumbers(t.hasNumbers)
+	row.ChooseDates(t.hasStrings)
 
 	var open map[*rows.Key]*rows.Cell // the arrays that can be read as a set or as numbers
 	for i := range row.Cells {
@@ -278,6 +279,12 @@ func (t *catalog) resolve(row *rows.Row) error {
 func (t *catalog) hasNumbers(key *rows.Key) bool {
 	c := t.find(key)
 	return c != nil && c.kind() == cell.Number
+}
+
+// hasStrings reports whether most values of a key's column have been strings, and more than a few.
+func (t *catalog) hasStrings(key *rows.Key) bool {
+	c := t.find(key)
+	return c != nil && (c.kind() == cell.Category || c.kind() == cell.Text) && c.tally[c.kind()] > cell.FewStrings
 }
 
 // retime makes a number a time, because its column has mostly times.

@@ -1,6 +1,10 @@
 package points
 
-import "github.com/jubatus/jubatus-go/learner/fv"
+import (
+	"slices"
+
+	"github.com/jubatus/jubatus-go/learner/fv"
+)
 
 // Up to format 9, the kind of a feature followed from the first $ in its name, which misread keys such as "Price ($)".
 // The fields of a feature depend on its kind, so a file has one more element if that makes a difference.
@@ -15,30 +19,33 @@ func changesKind(name string) bool {
 	return now != before
 }
 
-// correctKinds stores the rows of a column with the kinds of format 9 again. Their values are intact, but a number that
-// was taken for a word was left out if it was 0.
-func (c *Column) correctKinds() {
+// hasWordTwice reports whether a word occurs with and without its mark, as after a MIX with an earlier release.
+func (t *features) hasWordTwice() bool {
+	return slices.ContainsFunc(t.names.Names(), func(name string) bool { _, ok := t.marked[name]; return ok })
+}
+
+// migrate stores all rows again. Their values are intact, but a number that was taken for a word was left out if it was 0.
+func (c *Column) migrate() {
 	old, stored := c.features, c.rows
 	c.features, c.rows = newFeatures(), rows{}
 	c.dropIndexes()
 
-	var numbers []uint32
+	var v fv.Vector
+	var numbers []string
 	for i, name := range old.names.Names() {
-		f := c.features.add([]byte(name), fv.KindOf)
-		becameNumber := c.features.list[f].kind == standard && old.list[i].kind != standard
-		if becameNumber && old.list[i].rows > 0 {
-			numbers = append(numbers, f)
+		if kind, _ := fv.KindOf([]byte(name)); kind == standard && old.list[i].kind != standard && old.list[i].rows > 0 {
+			numbers = append(numbers, name)
 		}
 	}
 
 	for row := range stored.n {
-		c.builder.reset()
+		v.Reset()
 		for f, x := range stored.at(row).values {
-			c.builder.add(f, c.features.list[f].kind, x)
+			v.AppendString(old.names.Name(f), x)
 		}
-		for _, f := range numbers {
-			c.builder.add(f, standard, 0)
+		for _, name := range numbers {
+			v.AppendString(name, 0) // Set adds the values of a feature that repeats.
 		}
-		c.set(row, c.compact(c.builder.vector(), row))
+		c.Set(row, &v)
 	}
 }

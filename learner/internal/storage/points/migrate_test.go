@@ -63,3 +63,22 @@ func TestKindsAreCorrectedAtTheLoad(t *testing.T) {
 		}
 	}
 }
+
+func TestWordIsTheSameWithoutItsMark(t *testing.T) {
+	const marked, unmarked = "plan ($)$a@Key8", "plan ($)$a"
+	data := []datum{{marked: 1}, {unmarked: 1}, {"plan ($)$b": 1}}
+
+	// To an earlier release, these are two features.
+	twice := New(false)
+	twice.features.add([]byte(marked), fv.KindOf)
+	twice.features.add([]byte(unmarked), fv.KindOf)
+	for row, d := range data {
+		twice.Set(row, d.vector())
+	}
+
+	for _, c := range []*Column{fill(false, data), unpacked(t, twice.Pack(nil))} {
+		if got := c.Nearest(data[0].vector(), 2, nil); got[1].Score != 0 {
+			t.Errorf("the neighbors are %v", got)
+		}
+	}
+}

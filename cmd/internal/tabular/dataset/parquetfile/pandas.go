@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/parquet-go/parquet-go"
-	"github.com/parquet-go/parquet-go/format"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 )
@@ -18,18 +17,9 @@ func isUnusedIndex(name string, stored parquet.Type, t arrowType, o Options) boo
 	if !strings.HasPrefix(name, "__index_level_") {
 		return false
 	}
-	logical := stored.LogicalType()
-	hasTimes := t.frequency != "" || stored.Kind() == parquet.Int96 || logical != nil && isTime(logical.Value)
+	hasTimes := t.frequency != "" || stored.Kind() == parquet.Int96 || stored.String() == "DATE" || strings.HasPrefix(stored.String(), "TIMESTAMP")
 	_, learned := o.Learned[name]
 	return !hasTimes || o.MayLackColumns || len(o.Learned) > 0 && !learned
-}
-
-func isTime(logical format.LogicalTypeValue) bool {
-	switch logical.(type) {
-	case *format.DateType, *format.TimestampType:
-		return true
-	}
-	return false
 }
 
 // periods returns the converter that gives each period as its start.
