@@ -28,7 +28,7 @@ func TestTortureHomes(t *testing.T) {
 	for _, e := range []storingEngine{
 		{"graph", "graph", `{"method": "graph_wo_index", "parameter": {"damping_factor": 0.9, "landmark_num": 5}}`, changeGraph, readNode},
 		{"inverted_index", "recommender", `{"method": "inverted_index", ` + numbers + `}`, changeRow, readRow},
-		{"euclid", "recommender", `{"method": "euclid", ` + numbers + `}`, changeRow, readRow},
+		{"euclid", "recommender", `{"edition": 1, "method": "euclid", ` + numbers + `}`, changeRow, readRow},
 	} {
 		for seed := range killSeeds() {
 			t.Run(fmt.Sprintf("%s/seed=%d", e.name, seed), func(t *testing.T) {

@@ -21,7 +21,7 @@ import (
 func TestFullCluster(t *testing.T) {
 	need.System(t)
 	t.Parallel()
-	location, config := harness.StartEmbedded(t).Location, harness.WriteFile(t, "config.json", `{"method": "adaptive"}`)
+	location, config := harness.StartEmbedded(t).Location, harness.WriteFile(t, "config.json", `{"edition": 1, "method": "adaptive"}`)
 	start := func(s *harness.Server) {
 		_, port, _ := strings.Cut(s.Addr, ":")
 		s.Program = harness.LaunchInCgroup(t, 128<<20, "jubaclassifier", harness.LongTimeout(append([]string{

@@ -314,7 +314,7 @@ func TestCallsShareACommit(t *testing.T) {
 // travels by MIX, also late, and must not overrule what the owners know.
 func TestRowsChangeDuringFaults(t *testing.T) {
 	e := engineOf("recommender")
-	e.configs[0] = `{"method":"euclid",` + converter + `}`
+	e.configs[0] = `{"edition":1,"method":"euclid",` + converter + `}`
 	n := max(*count, need.Sample[uint64](1, 4))
 	for seed := *first; seed < *first+n; seed++ {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {

@@ -137,35 +137,29 @@ func difference(a, b []float64) float64 {
 	return sum / float64(len(a))
 }
 
-// Renaming columns leaves the answers of the recommended methods alike. Where stored models rule that out, the server warns.
+// Renaming columns leaves the answers of the recommended methods alike.
 func TestNamesChangeNothing(t *testing.T) {
 	formats := []string{
 		"%s (k$)", "$%s", "%s$a@b#c/d", "@%s@num", "%s@str", "%s@standard", "# of %s#bin/idf", "*%s*", "%s (年収) доход الدخل",
 	}
-	never := func(naming) bool { return false }
-	inWords := func(n naming) bool {
-		return !n.numbers && (strings.Contains(n.format, "$") || strings.HasSuffix(n.format, "@str"))
-	}
-	inAll := func(n naming) bool { return inWords(n) || strings.Contains(n.format, "$") }
 
 	const rounding, chance = 1e-4, 0.1 // names seed the first weights of a network
 	for _, test := range []struct {
 		typ, members string
 		tolerance    float64
-		warns        func(naming) bool
 	}{
-		{"anomaly", `"method": "tails"`, rounding, never},
-		{"bandit", `"method": "adaptive", "parameter": {"seed": 1}`, chance, never},
-		{"classifier", `"method": "adaptive", "parameter": {"probabilities": true}`, chance, never},
-		{"classifier", `"method": "adaptive", "parameter": {"linear": true}`, rounding, never},
-		{"clustering", `"method": "adaptive", "parameter": {"k": 3}`, rounding, inWords},
-		{"nearest_neighbor", `"method": "euclid"`, rounding, inAll},
-		{"nearest_neighbor", `"method": "cosine"`, rounding, inAll},
-		{"recommender", `"method": "cosine"`, rounding, inAll},
-		{"recommender", `"method": "items"`, rounding, never},
-		{"regression", `"method": "adaptive"`, chance, never},
-		{"regression", `"method": "adaptive", "parameter": {"linear": true}`, rounding, never},
-		{"weight", `"converter": "auto"`, rounding, never},
+		{"anomaly", `"method": "tails"`, rounding},
+		{"bandit", `"method": "adaptive", "parameter": {"seed": 1}`, chance},
+		{"classifier", `"method": "adaptive", "parameter": {"probabilities": true}`, chance},
+		{"classifier", `"method": "adaptive", "parameter": {"linear": true}`, rounding},
+		{"clustering", `"method": "adaptive", "parameter": {"k": 3}`, rounding},
+		{"nearest_neighbor", `"method": "euclid"`, rounding},
+		{"nearest_neighbor", `"method": "cosine"`, rounding},
+		{"recommender", `"method": "cosine"`, rounding},
+		{"recommender", `"method": "items"`, rounding},
+		{"regression", `"method": "adaptive"`, chance},
+		{"regression", `"method": "adaptive", "parameter": {"linear": true}`, rounding},
+		{"weight", `"converter": "auto"`, rounding},
 	} {
 		t.Run(test.typ, func(t *testing.T) {
 			t.Parallel()
@@ -178,9 +172,7 @@ func TestNamesChangeNothing(t *testing.T) {
 			for _, format := range formats {
 				for _, n := range []naming{{format, true}, {format, false}} {
 					got, log := n.answers(t, test.typ, config)
-					namesColumn := strings.Contains(log, n.of("income", true)+`\"`) || strings.Contains(log, n.of("plan", false)+`\"`)
-					off := difference(want, got)
-					if namesColumn != test.warns(n) || !namesColumn && off > test.tolerance {
+					if off := difference(want, got); off > test.tolerance {
 						t.Errorf("%+v: the answers differ by %.2g; the log is %q", n, off, log)
 					}
 				}

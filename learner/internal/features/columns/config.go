@@ -3,6 +3,8 @@ package columns
 import (
 	"bytes"
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/jubatus/jubatus-go/internal/cell"
 	"github.com/jubatus/jubatus-go/internal/wire/declared"
@@ -72,7 +74,8 @@ func (t *Table) Declare(cfg *config.Value) (use func(), err error) {
 }
 
 func (t *Table) use(all Declared) {
-	t.sparse.Store(new(all.sparseKeys()))
+	sparse := slices.DeleteFunc(slices.Sorted(maps.Keys(all)), func(key string) bool { return !all[key].sparse })
+	t.sparse.Store(&sparse)
 	t.declared.Store(&all)
 }
 

@@ -6,17 +6,6 @@ import (
 	"github.com/jubatus/jubatus-go/learner/datum"
 )
 
-// sparseKeys returns the keys of the columns in which an absent number is 0.
-func (all Declared) sparseKeys() (keys []string) {
-	for key, d := range all {
-		if d.sparse {
-			keys = append(keys, key)
-		}
-	}
-	slices.Sort(keys)
-	return keys
-}
-
 // withZeros returns a datum with a 0 for each sparse column that it lacks. A datum with only undeclared keys gets none,
 // so that a model still notices if it knows none of them.
 func (t *Table) withZeros(d *datum.Datum) *datum.Datum {

@@ -69,7 +69,7 @@ func (r *Reader) Read(call *engine.Call, from *mpack.Reader, row *Row) error {
 	if err := r.readValues(call, row); err != nil {
 		return err
 	}
-	r.addZeros(row)
+	r.addZeros()
 	row.Numbers = arrange(row.Numbers, r.numbers, &r.numberOrder, compareNumbers)
 	row.Categories = arrange(row.Categories, r.categories, &r.categoryOrder, func(a, b Category) int {
 		return cmp.Or(cmp.Compare(a.Key.Hash, b.Key.Hash), cmp.Compare(a.Hash, b.Hash))

@@ -8,23 +8,19 @@ import (
 
 // addZeros adds a 0 for each sparse column that a datum lacks. A datum with only undeclared keys gets none, so that a
 // model still notices if it knows none of them.
-func (r *Reader) addZeros(row *Row) {
+func (r *Reader) addZeros() {
 	sparse := r.keys.sparseKeys()
 	if len(sparse) == 0 {
 		return
 	}
 
-	present, fits := 0, len(r.numbers)+len(r.categories)+len(row.Cells) == 0
+	present := 0
 	for i := range r.numbers {
-		key := r.numbers[i].Key
-		fits = fits || key.Array.kind != cell.Unknown
-		if key.sparse {
+		if r.numbers[i].Key.sparse {
 			present++
 		}
 	}
-	fits = fits || slices.ContainsFunc(r.values, func(v value) bool { return v.key.Array.kind != cell.Unknown })
-	fits = fits || slices.ContainsFunc(r.categories, func(c Category) bool { return c.Key.kind != cell.Unknown })
-	if present == len(sparse) || !fits {
+	if present == len(sparse) || r.hasOnlyUndeclared() {
 		return
 	}
 
@@ -37,6 +33,13 @@ func (r *Reader) addZeros(row *Row) {
 			r.numbers = append(r.numbers, Number{Key: key})
 		}
 	}
+}
+
+func (r *Reader) hasOnlyUndeclared() bool {
+	return len(r.numbers)+len(r.categories)+len(r.values) > 0 &&
+		!slices.ContainsFunc(r.numbers, func(n Number) bool { return n.Key.Array.kind != cell.Unknown }) &&
+		!slices.ContainsFunc(r.categories, func(c Category) bool { return c.Key.kind != cell.Unknown }) &&
+		!slices.ContainsFunc(r.values, func(v value) bool { return v.key.Array.kind != cell.Unknown })
 }
 
 // sparseKeys returns the keys of the columns in which an absent number is 0.

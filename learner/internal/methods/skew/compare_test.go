@@ -61,7 +61,6 @@ func TestCorrectQueriesAreNoSkew(t *testing.T) {
 		"a growing number":     func(i int, x row) { x["age"] = float64(100 + 2*i) },
 		"daylight saving time": set("at", "2030-07-01T10:00:00-04:00"),
 		"another spelling":     set("at", "2024/01/10 10:00"),
-		"a date among strings": set("ride", "2024/01/10"),
 		"local times":          set("at", "2024-01-10 10:00"),
 		"one customer's hour":  func(_ int, x row) { x["age"], x["hour"] = 30.0, 9.0 },
 	} {
@@ -76,6 +75,21 @@ func TestCorrectQueriesAreNoSkew(t *testing.T) {
 	}
 	if got := newModel(t, "").compare(unchanged); got != nil {
 		t.Errorf("an untrained model: %v", got)
+	}
+}
+
+func TestDatesThatWereLearnedAsStringsAreNoSkew(t *testing.T) {
+	m := newModel(t, "")
+	day := func(i int, x row) { x["day"] = fmt.Sprint("2024/01/", 10+i%5) }
+	for i := range 1000 {
+		x := m.ride()
+		if day(i, x); i < 20 {
+			x["day"] = "unknown"
+		}
+		m.train(x.encode())
+	}
+	if got := m.compare(day); got != nil {
+		t.Errorf("got %v", got)
 	}
 }
 

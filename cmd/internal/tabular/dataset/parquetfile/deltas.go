@@ -11,7 +11,7 @@ import (
 	"github.com/parquet-go/parquet-go/format"
 )
 
-var errWideDeltas = errors.New("DuckDB stores its differences in 33 bits; write the file without PARQUET_VERSION V2, cast the column to BIGINT")
+var errWideDeltas = errors.New("DuckDB stores its differences in 33 bits; write the file without PARQUET_VERSION V2, cast it to BIGINT")
 
 // hasWideDeltas reports whether a column of 32 bits may have differences of 33 bits. DuckDB writes those, and parquet-go
 // decodes them wrongly, without an error.
