@@ -23,7 +23,7 @@ func TestEarlierReleasesOpenNewData(t *testing.T) {
 	for _, table := range service.Services() {
 		w.samples = append(w.samples, w.recommended(t, table.Type))
 	}
-	linear := `{"method": "PA", "converter": "auto", "parameter": {"sensitivity": 0.1}}`
+	linear := `{"edition": 1, "method": "PA", "converter": "auto", "parameter": {"sensitivity": 0.1}}`
 	w.samples = append(w.samples, sample{"regression", "PA", linear}, sample{"classifier", "edition2", `{"edition": 2, "method": "adaptive"}`})
 
 	w.eachSample(t, t.TempDir(), func(t *testing.T, s sample, dir string) {

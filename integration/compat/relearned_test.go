@@ -43,10 +43,32 @@ func learnsDifferently(t testing.TB, engine, config string) bool {
 	return c.Edition == 3 && c.Method == "adaptive" && (engine == "classifier" || engine == "regression")
 }
 
+// replacesWords reports whether update_row replaces the words of a key, which it kept up to release 1.9.0.
+func replacesWords(t testing.TB, engine, config string) bool {
+	t.Helper()
+	var c struct {
+		Edition int
+		Method  string
+	}
+	check(t, json.Unmarshal([]byte(config), &c))
+	return engine == "recommender" && c.Edition >= 2 && (c.Method == "cosine" || c.Method == "euclid")
+}
+
 // expectRelearned is expectAnswers for a model that has replayed a journal.
 func expectRelearned(t testing.TB, engine string, c caller, dir string) {
 	t.Helper()
-	if !learnsDifferently(t, engine, call[string](t, c, "get_config", "")) {
+	config := call[string](t, c, "get_config", "")
+	if replacesWords(t, engine, config) {
+		updated := false
+		expectResults(t, c, readCalls(t, dir), func(method string) bool {
+			updated = updated || method == "update_row"
+			dependsOnWords := strings.HasPrefix(method, "similar_") || strings.HasPrefix(method, "complete_") ||
+				strings.HasPrefix(method, "calc_") || method == "decode_row"
+			return !updated || !dependsOnWords
+		})
+		return
+	}
+	if !learnsDifferently(t, engine, config) {
 		expectAnswers(t, c, dir)
 		return
 	}

@@ -3,17 +3,20 @@ package similar
 import (
 	"bytes"
 
+	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/fv"
 )
 
 // ReplaceWords makes an update of a row replace the words of its keys, in euclid and cosine from edition 2 on. It appends
 // the row's other words under these keys to v, with the value 0. That also overrides the copy of a node that is away.
-func (x *Index) ReplaceWords(id []byte, v *fv.Vector) {
+func (x *Index) ReplaceWords(c *engine.Call, id []byte, v *fv.Vector) {
 	if x.values == nil {
 		return
 	}
+	// A replay must give the rows that the server had, and journals before format 10 lack this number.
+	_, err := c.Number(func() (uint64, error) { return 1, nil })
 	row, ok := x.Rows.Find(id)
-	if !ok {
+	if err != nil || !ok {
 		return
 	}
 

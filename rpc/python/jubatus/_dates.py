@@ -142,7 +142,7 @@ class _Evidence:
         self.long_years |= len(fields[2]) == 4
 
     def has_periods(self) -> bool:
-        return self.periods > 0 and self.periods >= _USUAL * (self.periods + self.iso + self.dates + self.others)
+        return self.periods >= max(_FEW_CODES, _USUAL * (self.periods + self.iso + self.dates + self.others))
 
     def has_dates(self) -> bool:
         times = self.iso + self.dates

@@ -254,7 +254,7 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
             spool.extend(examples)
 
     def _learned_forms(self) -> _forms.Call:
-        return _forms.Call(None if self._present_forms else self._client().jubatus_client)
+        return _forms.Call(self._client().jubatus_client, self._present_forms)
 
     def _examples(self, X: Any, y: Any, sample_weight: Any) -> Iterator[bytes]:
         """Checks a table, and returns its encoded examples."""

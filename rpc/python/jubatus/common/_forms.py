@@ -28,8 +28,9 @@ class Call:
 
     _cache: Optional["_Cache"] = None  # set by the first value that has two forms
 
-    def __init__(self, client: Any) -> None:
+    def __init__(self, client: Any, present: bool = False) -> None:
         self._client = client
+        self._present = present  # whether the model has only present forms, except that it may have pairs as arrays
 
     def __enter__(self) -> None:
         self._token = _call.set(self)
@@ -38,7 +39,7 @@ class Call:
         _call.reset(self._token)
 
     def wants_earlier(self, key: str, change: _earlier.Change) -> bool:
-        if self._client is None:
+        if self._client is None or self._present and change.kind != _earlier.MAP:
             return False
 
         if self._cache is None:

@@ -90,14 +90,14 @@ def _typed_maps(value: Any) -> Any:
     if isinstance(value, dict) and all(type(key) is str for key in value):
         return {key: _typed_maps(element) for key, element in value.items()}
     if isinstance(value, dict) or _is_pairs(value, object):
-        return _map(value, _typed_maps)
+        return as_map(value, _typed_maps)
     return [_typed_maps(element) for element in value] if isinstance(value, list) else value
 
 
 def _guessed_maps(value: Any) -> Any:
     """Converts the maps in a value of pandas, which has lost its type. Pairs of numbers may also be points."""
     if is_map(value):
-        return _map(value, _guessed_maps)
+        return as_map(value, _guessed_maps)
     if type(value) is dict:
         return {key: _guessed_maps(element) for key, element in value.items()}
 
@@ -111,11 +111,7 @@ def is_map(value: Any) -> bool:
     return _is_pairs(value, (str, bytes)) and len(dict(value)) == len(value)
 
 
-def as_map(pairs: Any) -> Map:
-    return _map(pairs, lambda element: element)
-
-
-def _map(source: Any, convert: Callable[[Any], Any]) -> Map:
+def as_map(source: Any, convert: Callable[[Any], Any]) -> Map:
     result = Map({_key(key): convert(element) for key, element in dict(source).items()})
     result.source = source
     return result
