@@ -36,8 +36,8 @@ func KindOf(name []byte) (k Kind, key []byte) {
 	return KindByFirstDollar(name)
 }
 
-// KindByFirstDollar is like KindOf if the key has no $, and the word has no mark. Up to format 9, files have the fields of
-// all features by this kind.
+// KindByFirstDollar is like KindOf if the key has no $, and the word has no mark. It decides the layout of shared rows,
+// and of those in files up to format 9.
 func KindByFirstDollar(name []byte) (k Kind, key []byte) {
 	key, text, isString := bytes.Cut(name, []byte("$"))
 	switch {

@@ -82,7 +82,7 @@ class _Evidence:
     def __init__(self) -> None:
         self.iso = 0
         self.dates = 0  # that are not in ISO 8601
-        self.periods = 0  # months, quarters and years
+        self.periods = 0  # such as months and quarters
         self.others = 0
         self.shown: Optional[str] = None  # by the first date that shows its own order
         self.codes = _codes.Evidence()
@@ -100,16 +100,10 @@ class _Evidence:
         elif isinstance(value, datetime.date):
             self.iso += 1
             self.codes.add_iso(str(value))
-        elif type(value).__name__ == "Period":
-            self._add_period(str(value).lower())
+        elif type(value).__name__ == "Period" and "/" not in str(value):  # a week is written as two dates
+            self.periods += 1
         elif not _is_missing(value):
             self.others += 1
-
-    def _add_period(self, text: str) -> None:
-        if text.isdigit():  # a year
-            self.periods += 1
-        else:
-            self._add_text(text)
 
     def _add_text(self, text: str) -> None:
         if text in _MISSING:

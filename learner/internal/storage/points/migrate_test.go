@@ -1,6 +1,7 @@
 package points
 
 import (
+	"fmt"
 	"maps"
 	"math/rand/v2"
 	"testing"
@@ -80,5 +81,33 @@ func TestWordIsTheSameWithoutItsMark(t *testing.T) {
 		if got := c.Nearest(data[0].vector(), 2, nil); got[1].Score != 0 {
 			t.Errorf("the neighbors are %v", got)
 		}
+	}
+}
+
+func TestSharedRowsHaveTheLayoutOfFormat9(t *testing.T) {
+	row := datum{"price ($)@standard": 0, "t@str$a@Key5": 1, "t$b": 1}
+	for i := range 40 {
+		row[fmt.Sprintf("v$[%d]@num", i)], row[fmt.Sprintf("w[%d]@num", i)] = float64(1+i), float64(1+i%7)
+	}
+	message := fill(false, []datum{row}).Writer().Append(nil, 0)
+
+	c, d := New(false), mpack.Decode(new(mpack.NewReader(message)))
+	r := c.Reader()
+	if r.Read(d); d.Err() != nil {
+		t.Fatal(d.Err())
+	}
+	r.Set(0)
+	for number, name := range c.features.names.Names() {
+		if want, _ := fv.KindByFirstDollar([]byte(name)); r.kinds[number] != want {
+			t.Errorf("%s is read as the kind %d, want %d", name, r.kinds[number], want)
+		}
+	}
+
+	got, stored := datum{}, unpacked(t, c.Pack(nil))
+	for f, x := range stored.Values(0) {
+		got[stored.Name(f)] = x
+	}
+	if !maps.Equal(got, row) {
+		t.Errorf("got %v, want %v", got, row)
 	}
 }

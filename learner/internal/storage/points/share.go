@@ -9,7 +9,7 @@ import (
 
 // Writer writes vectors to a message. Each is [first, [name…], vector], with the names of
 // features that no earlier one has. Features are numbered in the order of their names, from first
-// on. If that is 0, earlier names are forgotten, so messages can be concatenated.
+// on. If that is 0, earlier names are forgotten, so messages can be concatenated. All releases lay them out by fv.KindByFirstDollar.
 type Writer struct {
 	column  *Column
 	numbers []uint32 // by feature: the number in the message + 1, or 0
@@ -30,7 +30,11 @@ func (w *Writer) Append(b []byte, row int) []byte {
 	v := w.builder.renumber(w.column.rows.at(row), &w.message, func(f uint32) uint32 {
 		if w.numbers[f] == 0 {
 			w.names = append(w.names, f)
-			w.message.list = append(w.message.list, feature{kind: all.list[f].kind})
+			k, _ := fv.KindByFirstDollar([]byte(all.names.Name(f)))
+			if k == word && all.list[f].kind == standard { // it has the same layout, but keeps a 0
+				k = standard
+			}
+			w.message.list = append(w.message.list, feature{kind: k})
 			w.numbers[f] = uint32(len(w.message.list))
 		}
 		return w.numbers[f] - 1
@@ -77,7 +81,7 @@ func (r *Reader) Read(d *mpack.Decoder) {
 		if d.Err() != nil {
 			return
 		}
-		k, _ := fv.KindOf(name)
+		k, _ := fv.KindByFirstDollar(name)
 		r.kinds = append(r.kinds, k)
 		if r.column != nil {
 			r.numbers = append(r.numbers, r.column.features.intern(name, 0))

@@ -136,6 +136,14 @@ func (b *builder) renumber(v *vector, t *features, number func(feature uint32) u
 			b.add(f, t.list[f].kind, v.exact.values[i])
 		}
 	}
+
+	// Features can have other kinds in t, and a block must have exactly the plain ones.
+	if len(b.plain) > 0 || slices.ContainsFunc(b.codes, func(e entry) bool { return t.list[e.feature].kind != plain }) {
+		for _, e := range b.codes {
+			b.add(e.feature, t.list[e.feature].kind, v.block.base+v.block.unit*e.value)
+		}
+		b.codes = b.codes[:0]
+	}
 	b.plain = merge(b.plain)
 	return b.build(v.block.grid)
 }

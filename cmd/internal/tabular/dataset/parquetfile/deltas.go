@@ -2,7 +2,6 @@ package parquetfile
 
 import (
 	"encoding/binary"
-	"errors"
 	"math"
 	"slices"
 	"strings"
@@ -10,8 +9,6 @@ import (
 	"github.com/parquet-go/parquet-go"
 	"github.com/parquet-go/parquet-go/format"
 )
-
-var errWideDeltas = errors.New("DuckDB stores its differences in 33 bits; write the file without PARQUET_VERSION V2, cast it to BIGINT")
 
 // hasWideDeltas reports whether a column of 32 bits may have differences of 33 bits. DuckDB writes those, and parquet-go
 // decodes them wrongly, without an error.
