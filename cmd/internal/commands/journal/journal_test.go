@@ -37,7 +37,7 @@ func next(t *testing.T, dir string) uint64 {
 // runs and whether another server still writes the journal.
 func TestGoBack(t *testing.T) {
 	for typ, config := range map[string]string{
-		"classifier":       `{"method": "adaptive"}`,
+		"classifier":       `{"edition": 3, "method": "adaptive"}`,
 		"nearest_neighbor": `{"method": "lsh", "parameter": {"hash_num": 64}, "converter": {"num_rules": [{"key": "*", "type": "num"}]}}`,
 		"graph":            `{"method": "graph_wo_index", "parameter": {"damping_factor": 0.9, "landmark_num": 5}}`,
 		"stat":             statistics,
