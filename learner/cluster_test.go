@@ -209,6 +209,29 @@ func TestNodesBringTheConfig(t *testing.T) {
 	}
 }
 
+// A configuration without an edition gets the latest one, unless the cluster or the state directory has a model of it.
+func TestEditionOfAnOpenConfig(t *testing.T) {
+	const open, first, latest = `{"method": "adaptive"}`, `{"edition": 1, "method": "adaptive"}`, `{"edition": 3,"method": "adaptive"}`
+	for stored, want := range map[string]string{"": latest, open: open, latest: latest} {
+		if got := startMember(t, newService(t, stored), configFile(t, open)).must(t, "get_config", ""); got != want {
+			t.Errorf("in a cluster with %q, get_config = %v", stored, got)
+		}
+	}
+
+	for stored, want := range map[string]string{first: open, open: latest} {
+		state := filepath.Join(t.TempDir(), "state")
+		start := func(config string) *running {
+			r := prepare(t, configFile(t, config), func(o *Options) { o.Type, o.Program, o.State = "classifier", "jubaclassifier", state })
+			r.run(t)
+			return r
+		}
+		start(stored).stop(t)
+		if got := start(open).must(t, "get_config", ""); got != want {
+			t.Errorf("after a start with %s, get_config = %v", stored, got)
+		}
+	}
+}
+
 // A server that is stopped while the coordination service does not answer does not
 // wait for it.
 func TestStoppedWhileRegistering(t *testing.T) {

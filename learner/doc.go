@@ -30,7 +30,7 @@
 //
 //   - Assembly: engines lists all engines, and embedded runs one without a port.
 //   - Node and replication: this package, mix, changes, durable, journal, checkpoint, modelfile,
-//     packed and saves.
+//     newmodel, packed and saves.
 //   - Engines: anomaly, bandit, burst, classifier, clustering, graph, nearestneighbor, recommender,
 //     regression, stat and weight. None imports another.
 //   - Methods that engines share: adaptive, tails, exact, knn, similar, instances, vectors

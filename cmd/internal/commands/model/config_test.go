@@ -34,6 +34,21 @@ func TestCommandsNameTheConfigurationsDifference(t *testing.T) {
 	})
 }
 
+func TestUpdateChoosesTheEdition(t *testing.T) {
+	withModel(t, "classifier", nil, func(s *schedule, _ *ledgertest.Ledger) {
+		const open = `{"method": "adaptive"}`
+		withEdition := func(n string) string { return strings.Replace(open, "{", `{"edition": `+n+`,`, 1) }
+
+		s.says("loses what it has learned", "update", "main", "--config", s.file(open), "--yes")
+		s.hasConfig(withEdition("3"))
+		s.says("has this configuration already", "update", "main", "--config", s.file(open), "--yes")
+
+		s.says("loses what it has learned", "update", "main", "--config", s.file(withEdition("1")), "--yes")
+		s.says("keeps what it has learned", "update", "main", "--config", s.file(open), "--yes")
+		s.hasConfig(open)
+	})
+}
+
 // warns demands that some command has printed a warning with a text, or that none has.
 func (s *schedule) warns(want bool, part string) {
 	s.t.Helper()
