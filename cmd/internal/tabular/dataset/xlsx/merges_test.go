@@ -49,3 +49,9 @@ func TestMergedCells(t *testing.T) {
 		}
 	}
 }
+
+func TestMergedHeaderFillsNoRow(t *testing.T) {
+	book := sheetOf(t, []any{"shop", "sold"}, []any{nil, 1}, []any{"south", 2})
+	file := saved(t, book, "</sheetData>", `</sheetData><mergeCells><mergeCell ref="A1:A2"/></mergeCells>`)
+	datasettest.Expect(t, file, dataset.Options{}, "sold=1\nshop=south sold=2\n")
+}
