@@ -3,6 +3,7 @@ package engines_test
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -11,7 +12,8 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/client"
 )
 
-// estimates returns those of a new regression for some queries, after it has learned 300 examples.
+// estimates returns those of a new regression for some queries, after it has learned 300 examples: some singly,
+// and the others in one call.
 func estimates(t *testing.T, config string, example func(i int) client.Observation, queries ...client.Datum) []float64 {
 	t.Helper()
 	c, err := embedded.Open(embedded.Config{Type: "regression", Text: config})
@@ -19,8 +21,12 @@ func estimates(t *testing.T, config string, example func(i int) client.Observati
 		t.Fatal(err)
 	}
 	defer c.Close()
+	var all []client.Observation
 	for i := range 300 {
-		if _, err := c.Regression("").Train(t.Context(), example(i)); err != nil {
+		all = append(all, example(i))
+	}
+	for _, call := range append(slices.Collect(slices.Chunk(all[:100], 1)), all[100:]) {
+		if _, err := c.Regression("").Train(t.Context(), call...); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -62,6 +68,19 @@ func TestDatesStayStringsInAColumnOfStrings(t *testing.T) {
 		if got := estimates(t, `{`+method+`}`, example, client.Datum{"day": "2022/01/01"}, client.Datum{"day": "2022-01-01"}); got[0] < 0.9 || got[1] > 0.8 {
 			t.Errorf("%s: the learned string and a time get %v", method, got)
 		}
+	}
+}
+
+func TestFullWidthNumbersInALargeCall(t *testing.T) {
+	example := func(i int) client.Observation {
+		var size any = i % 10
+		if i >= 100 {
+			size = string(rune('０' + i%10))
+		}
+		return client.Observation{Value: float64(i % 10), Data: client.Datum{"size": size, "shop": "north"}}
+	}
+	if got := estimates(t, `{"method": "adaptive"}`, example, client.Datum{"size": "７", "shop": "north"}); math.Abs(got[0]-7) > 0.5 {
+		t.Errorf("got %v, want 7", got)
 	}
 }
 

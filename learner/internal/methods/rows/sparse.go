@@ -13,7 +13,6 @@ func (r *Reader) addZeros() {
 	if len(sparse) == 0 {
 		return
 	}
-
 	present := 0
 	for i := range r.numbers {
 		if r.numbers[i].Key.sparse {

@@ -6,6 +6,8 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cell"
 )
 
+// A borrowed row shares its categories, so these functions change a copy of them.
+
 // ReadWideNumbers makes numbers of the categories in full-width digits whose columns have mostly numbers. Without a
 // declaration, only a model knows these columns.
 func (r *Row) ReadWideNumbers(hasNumbers func(*Key) bool) {
@@ -14,7 +16,7 @@ func (r *Row) ReadWideNumbers(hasNumbers func(*Key) bool) {
 	}
 
 	before := len(r.Numbers)
-	r.Categories = slices.DeleteFunc(r.Categories, func(c Category) bool {
+	r.Categories = slices.DeleteFunc(slices.Clone(r.Categories), func(c Category) bool {
 		x, ok := cell.WideNumber(c.Text)
 		if !ok || c.Key.kind != cell.Unknown || !hasNumbers(c.Key) {
 			return false
@@ -38,7 +40,7 @@ func (r *Row) ChooseDates(hasStrings func(*Key) bool) {
 			r.Numbers = slices.DeleteFunc(r.Numbers, func(n Number) bool { return n.Key == key && n.Time })
 			continue
 		}
-		r.Categories = slices.DeleteFunc(r.Categories, func(c Category) bool { return c.Key == key })
+		r.Categories = slices.DeleteFunc(slices.Clone(r.Categories), func(c Category) bool { return c.Key == key })
 		r.Cells = slices.DeleteFunc(r.Cells, func(c Cell) bool { return c.Key == key })
 		r.Numbering = 0 // Features no longer matches the categories.
 	}
