@@ -6,6 +6,8 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cell"
 )
 
+// A borrowed row shares its categories, so these functions change a copy of them.
+
 // ReadWideNumbers makes numbers of the categories in full-width digits whose columns have mostly numbers. Without a
 // declaration, only a model knows these columns.
 func (r *Row) ReadWideNumbers(hasNumbers func(*Key) bool) {
@@ -14,7 +16,7 @@ func (r *Row) ReadWideNumbers(hasNumbers func(*Key) bool) {
 	}
 
 	before := len(r.Numbers)
-	r.Categories = slices.DeleteFunc(r.Categories, func(c Category) bool {
+	r.Categories = slices.DeleteFunc(slices.Clone(r.Categories), func(c Category) bool {
 		x, ok := cell.WideNumber(c.Text)
 		if !ok || c.Key.kind != cell.Unknown || !hasNumbers(c.Key) {
 			return false
@@ -28,6 +30,21 @@ func (r *Row) ReadWideNumbers(hasNumbers func(*Key) bool) {
 		slices.SortFunc(r.Numbers, compareNumbers)
 		r.Numbering = 0 // Features no longer matches the categories.
 	}
+}
+
+// ChooseDates keeps one reading of each date that shows its order, such as 2024/12/31. It stays a string in a column that
+// has mostly strings, because a stored model may know only its words. Otherwise it is a time.
+func (r *Row) ChooseDates(hasStrings func(*Key) bool) {
+	for _, key := range r.dates {
+		if hasStrings(key) {
+			r.Numbers = slices.DeleteFunc(r.Numbers, func(n Number) bool { return n.Key == key && n.Time })
+			continue
+		}
+		r.Categories = slices.DeleteFunc(slices.Clone(r.Categories), func(c Category) bool { return c.Key == key })
+		r.Cells = slices.DeleteFunc(r.Cells, func(c Cell) bool { return c.Key == key })
+		r.Numbering = 0 // Features no longer matches the categories.
+	}
+	r.dates = nil
 }
 
 // dropWords removes those that a category has if a point or a sign divides it.

@@ -28,8 +28,9 @@ class Call:
 
     _cache: Optional["_Cache"] = None  # set by the first value that has two forms
 
-    def __init__(self, client: Any) -> None:
+    def __init__(self, client: Any, present: bool = False) -> None:
         self._client = client
+        self._present = present  # whether the model has only present forms, except that it may have pairs as arrays
 
     def __enter__(self) -> None:
         self._token = _call.set(self)
@@ -38,7 +39,7 @@ class Call:
         _call.reset(self._token)
 
     def wants_earlier(self, key: str, change: _earlier.Change) -> bool:
-        if self._client is None:
+        if self._client is None or self._present and change.kind != _earlier.MAP:
             return False
 
         if self._cache is None:
@@ -64,6 +65,7 @@ class _Cache:
         self.name = name
         self._expiry = -math.inf
         self._evidence: Optional[Evidence] = None
+        self._lacks_columns = False  # whether the model records none, as in edition 1
         self._choices: Dict[Tuple[str, _earlier.Change], bool] = {}  # those that follow from the evidence
         self._spellings: Dict[str, bool] = {}  # the latest choice for each column of times
 
@@ -81,6 +83,7 @@ class _Cache:
             self._expiry = began
             return
         self._evidence = None if columns is None else Evidence(columns)
+        self._lacks_columns = columns is None
         self._choices = {}
 
         now = time.monotonic()
@@ -104,7 +107,8 @@ class _Cache:
             # Where few times repeat, a model's list of frequent values is empty now and then.
             if is_time and without_indexes(key) in self._spellings:
                 return self._spellings[without_indexes(key)]
-            _warn(key, "the model does not report that. It gets the form that clients send from 1.6.0 on")
+            if not self._lacks_columns:
+                _warn(key, "the model does not report that. It gets the form that clients send from 1.6.0 on")
             return False
 
         if counts.present and counts.earlier:

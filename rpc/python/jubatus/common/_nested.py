@@ -90,14 +90,14 @@ def _typed_maps(value: Any) -> Any:
     if isinstance(value, dict) and all(type(key) is str for key in value):
         return {key: _typed_maps(element) for key, element in value.items()}
     if isinstance(value, dict) or _is_pairs(value, object):
-        return _map(value, _typed_maps)
+        return as_map(value, _typed_maps)
     return [_typed_maps(element) for element in value] if isinstance(value, list) else value
 
 
 def _guessed_maps(value: Any) -> Any:
     """Converts the maps in a value of pandas, which has lost its type. Pairs of numbers may also be points."""
-    if _is_pairs(value, (str, bytes)) and len(dict(value)) == len(value):
-        return _map(value, _guessed_maps)
+    if is_map(value):
+        return as_map(value, _guessed_maps)
     if type(value) is dict:
         return {key: _guessed_maps(element) for key, element in value.items()}
 
@@ -106,7 +106,12 @@ def _guessed_maps(value: Any) -> Any:
     return [_guessed_maps(element) for element in value] if has_objects else value
 
 
-def _map(source: Any, convert: Callable[[Any], Any]) -> Map:
+def is_map(value: Any) -> bool:
+    """Reports whether a value has the form in which Arrow returns a map with keys of text."""
+    return _is_pairs(value, (str, bytes)) and len(dict(value)) == len(value)
+
+
+def as_map(source: Any, convert: Callable[[Any], Any]) -> Map:
     result = Map({_key(key): convert(element) for key, element in dict(source).items()})
     result.source = source
     return result
