@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/shared"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -270,4 +272,47 @@ func TestIncompletePut(t *testing.T) {
 	}
 	a.breaks()
 	poll.Until(t, "the node has recovered", func() bool { return a.active(t) && a.has("first", "second") })
+}
+
+// halves is a brittle engine with a second part, which can refuse results.
+type halves struct {
+	*brittle
+	second *refusing
+}
+
+func (h halves) Mixables() []engine.Mixable { return []engine.Mixable{h.brittle, h.second} }
+
+type refusing struct {
+	*shared.Counts
+	refuses atomic.Bool
+}
+
+func (r *refusing) Put(diff *mpack.Reader) (ok bool, err error) {
+	if r.refuses.Load() {
+		return false, errors.New("this part refuses the result")
+	}
+	return r.Counts.Put(diff)
+}
+
+// A checkpoint has the model's version, but not the state of its node. So after a restart, only the version shows that
+// another model is better.
+func TestPartOfAResultMakesAnOlderModel(t *testing.T) {
+	service := coordtest.NewFake()
+	start := func() (brittleNode, *refusing) {
+		e := halves{&brittle{Counts: shared.NewCounts()}, &refusing{Counts: shared.NewCounts()}}
+		return brittleNode{startNode(t, service, LinearMixer, e), e.brittle}, e.second
+	}
+	versionOf := func(n brittleNode) changes.Model { return n.mixer.(*linearMixer).participant.replica.Current() }
+
+	intact, _ := start()
+	damaged, second := start()
+	second.refuses.Store(true)
+	damaged.breaks("Unpack") // so that it keeps its model
+	intact.learn(t, "first")
+	intact.mix(t)
+
+	own, other := versionOf(damaged), versionOf(intact)
+	if !damaged.has("first") || own.Same(other) || own.Rivals(other) || !other.Newer(own) {
+		t.Errorf("the damaged model has the labels %v and the version %v, and the intact one has %v", damaged.IDs(), own, other)
+	}
 }

@@ -282,6 +282,9 @@ func (p *participant) applyResult(diff, message []byte, parts [][]byte, from dif
 				accepted, touched, err = applyDiffs(p.mixables, parts)
 				return touched
 			})
+			if touched && !accepted {
+				p.replica.MixedInPart(was, member.NewName())
+			}
 			if accepted {
 				p.stored.Positions.Merge(from.positions)
 				outcomes, made := p.replica.Execute(from.calls)

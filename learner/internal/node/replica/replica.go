@@ -135,3 +135,9 @@ func (r *Replica) Mix(next changes.Model, put func() (touched bool)) {
 		*r.version = next
 	}
 }
+
+// MixedInPart follows a Mix that has left out a part of the result (exclusive lock). It makes the model older than those
+// with the whole result, so that the server copies one of them even after a restart. name is as for Invalidate.
+func (r *Replica) MixedInPart(before changes.Model, name uint64) {
+	r.version.Name, r.version.Mixes = name, before.Mixes
+}
