@@ -33,7 +33,7 @@ func TestCapabilitiesOfEngines(t *testing.T) {
 		{"recommender/", "Bounded Coverer Dropper Evaluated Leftovers"},
 		{"regression/adaptive", "Bounded Counter Evaluated Scorer Waiting PacksArrays"},
 		{"regression/", "Evaluated Scorer Waiting"},
-		{"stat/keys", "Coverer Emptiness"},
+		{"stat/keys", "Collector Coverer Emptiness"},
 		{"stat/", "Coverer Dropper Emptiness"},
 		{"weight/", ""},
 	}
