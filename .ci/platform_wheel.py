@@ -12,12 +12,12 @@ from typing import Dict, List
 
 MAX_SIZE = 40_000_000
 
-# The program for Linux is static, so it runs with any C library. Go 1.26 needs macOS 12.
+# The program for Linux is static, so it runs with any C library. Go 1.27 needs macOS 13.
 PLATFORMS = {
     "linux/amd64": ["manylinux2014_x86_64", "manylinux_2_17_x86_64", "musllinux_1_1_x86_64"],
     "linux/arm64": ["manylinux2014_aarch64", "manylinux_2_17_aarch64", "musllinux_1_1_aarch64"],
-    "darwin/amd64": ["macosx_12_0_x86_64"],
-    "darwin/arm64": ["macosx_12_0_arm64"],
+    "darwin/amd64": ["macosx_13_0_x86_64"],
+    "darwin/arm64": ["macosx_13_0_arm64"],
 }
 
 

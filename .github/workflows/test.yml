@@ -20,7 +20,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-go@v6
         with:
-          go-version: "1.26"
+          go-version: "1.27"
       - run: go run ./cmd/jubatus demo
       - run: go test ./...
 
@@ -29,7 +29,7 @@ jobs:
     timeout-minutes: 90
     # .ci/run installs Debian's packages, and its tests create networks and containers.
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --privileged --init
     steps:
       - uses: actions/checkout@v5
