@@ -109,8 +109,7 @@ func (s *server) stop(t testing.TB) {
 func (s *server) do(t *testing.T, c calltest.Call) []byte {
 	t.Helper()
 	answer, err := s.client.Call(t.Context(), c.Method.Name, c.Params)
-	var failure *rpc.RemoteError
-	if errors.As(err, &failure) {
+	if _, ok := errors.AsType[*rpc.RemoteError](err); ok {
 		return mpack.AppendRaw(nil, err.Error())
 	}
 	if err != nil {

@@ -319,8 +319,7 @@ func (r *running) caller(t testing.TB) goldentest.Caller {
 		b = mpack.AppendRaw(b, "test")
 		b = append(b, args.Rest()...)
 		result, err := r.client.Call(t.Context(), method, b)
-		var remote *rpc.RemoteError
-		if errors.As(err, &remote) {
+		if remote, ok := errors.AsType[*rpc.RemoteError](err); ok {
 			v, err := goldentest.Decode(remote.Object)
 			if err != nil {
 				return nil, err

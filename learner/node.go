@@ -131,8 +131,7 @@ func (n *Node) Test(ctx context.Context, w io.Writer) error {
 	n.logStartup()
 	defer n.shutdownCluster(false)
 	err := n.dryRun(ctx)
-	var exit *daemon.ExitError
-	if errors.As(err, &exit) {
+	if exit, ok := errors.AsType[*daemon.ExitError](err); ok {
 		return exit
 	}
 	result := "Configuration OK"

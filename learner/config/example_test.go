@@ -27,8 +27,7 @@ func ExampleReader() {
 
 	p := config.Read(parameter, ".parameter")
 	p.Float("regularization_weight")
-	var mistakes *config.Error
-	if errors.As(p.Err(), &mistakes) {
+	if mistakes, ok := errors.AsType[*config.Error](p.Err()); ok {
 		for _, m := range mistakes.Messages {
 			fmt.Println(m)
 		}

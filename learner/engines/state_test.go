@@ -38,8 +38,7 @@ func start(t testing.TB, typ, config string) running {
 // do makes a call and returns the answer or the error.
 func (r running) do(t testing.TB, c calltest.Call) []byte {
 	answer, err := r.call(c.Method.Name, c.Args())
-	var failure *goldentest.CallError
-	if errors.As(err, &failure) {
+	if _, ok := errors.AsType[*goldentest.CallError](err); ok {
 		return mpack.AppendRaw(nil, err.Error())
 	}
 	if err != nil {

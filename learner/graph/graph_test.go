@@ -36,8 +36,7 @@ func dial(t testing.TB, e engine.Engine) client { return client{t, goldentest.In
 func (c client) try(method string, args ...value) (value, string) {
 	c.t.Helper()
 	b, err := c.call(method, goldentest.Append(nil, list(args)))
-	var failure *goldentest.CallError
-	if errors.As(err, &failure) {
+	if failure, ok := errors.AsType[*goldentest.CallError](err); ok {
 		return nil, fmt.Sprint(failure.Object)
 	}
 	if err != nil {

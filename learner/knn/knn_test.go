@@ -195,8 +195,7 @@ func TestConfig(t *testing.T) {
 		}
 		_, err = New(c.method, v, ".parameter", "")
 		got := ""
-		var mistake *config.Error
-		if errors.As(err, &mistake) {
+		if mistake, ok := errors.AsType[*config.Error](err); ok {
 			got = mistake.What
 			if len(mistake.Messages) > 0 {
 				got = mistake.Messages[0]

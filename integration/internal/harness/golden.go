@@ -26,8 +26,7 @@ func GoldenCaller(ctx context.Context, c *rpc.Client, cluster string) goldentest
 		}
 		named := mpack.AppendRaw(mpack.AppendArrayHeader(nil, n+1), cluster)
 		result, err := c.Call(ctx, method, append(named, r.Rest()...))
-		var remote *rpc.RemoteError
-		if errors.As(err, &remote) {
+		if remote, ok := errors.AsType[*rpc.RemoteError](err); ok {
 			object, err := goldentest.Decode(remote.Object)
 			if err != nil {
 				return nil, err

@@ -309,8 +309,7 @@ func Replay(t testing.TB, calls []Call, call Caller, o Options) {
 
 func (c *Call) check(call Caller, tolerance float64) error {
 	answer, err := call(strings.TrimPrefix(c.Method, "!"), Append(nil, c.Params))
-	var failure *CallError
-	if errors.As(err, &failure) {
+	if failure, ok := errors.AsType[*CallError](err); ok {
 		if !c.HasError {
 			return fmt.Errorf("got error %s, want %s", Show(failure.Object), Show(c.Result))
 		}

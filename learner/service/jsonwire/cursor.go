@@ -88,8 +88,7 @@ func (c *cursor) release() {
 func reason(text []byte) string { return syntaxError(text).Error() }
 
 func offset(text []byte) int {
-	var e *json.SyntaxError
-	if errors.As(syntaxError(text), &e) {
+	if e, ok := errors.AsType[*json.SyntaxError](syntaxError(text)); ok {
 		return max(0, int(e.Offset)-1)
 	}
 	return len(text)

@@ -37,8 +37,7 @@ func execute(args ...string) (code int, stdout, stderr string) {
 		Commands: []*cli.Command{Command()}, ExitErrHandler: func(*cli.Context, error) {},
 	}
 	err := app.Run(append([]string{"jubatus", "bench"}, args...))
-	var exit cli.ExitCoder
-	if errors.As(err, &exit) {
+	if exit, ok := errors.AsType[cli.ExitCoder](err); ok {
 		code = exit.ExitCode()
 		diag.WriteString(exit.Error())
 	} else if err != nil {

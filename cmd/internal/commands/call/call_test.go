@@ -94,8 +94,7 @@ func TestCall(t *testing.T) {
 		}
 		err := app.Run(append([]string{"jubatus", "call"}, strings.Fields(test.args)...))
 		code := 0
-		var exit cli.ExitCoder
-		if errors.As(err, &exit) {
+		if exit, ok := errors.AsType[cli.ExitCoder](err); ok {
 			code = exit.ExitCode()
 			stderr.WriteString(exit.Error())
 		} else if err != nil {

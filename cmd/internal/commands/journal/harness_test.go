@@ -110,8 +110,7 @@ func (s *server) add(t *testing.T, key string, value float64) {
 func (s *server) sum(t *testing.T, key string) float64 {
 	t.Helper()
 	answer, err := s.CallArgs(t.Context(), "sum", "", key)
-	var failed *rpc.RemoteError
-	if errors.As(err, &failed) {
+	if _, ok := errors.AsType[*rpc.RemoteError](err); ok {
 		return -1
 	}
 	r := mpack.NewReader(answer)

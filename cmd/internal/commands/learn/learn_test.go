@@ -35,8 +35,7 @@ func executeAny(stdin string, args ...string) (code int, stdout, stderr string) 
 		ExitErrHandler: func(*cli.Context, error) {},
 	}
 	err := app.Run(append([]string{"jubatus"}, args...))
-	var exit cli.ExitCoder
-	if errors.As(err, &exit) {
+	if exit, ok := errors.AsType[cli.ExitCoder](err); ok {
 		code = exit.ExitCode()
 		diag.WriteString(exit.Error())
 	} else if err != nil {
