@@ -105,9 +105,9 @@ func foldAll(mixables []engine.Mixable, diffs [][]byte) (mixed []byte, rejected 
 // Invalid payloads, some of which fail after part of them was folded.
 var useless = []string{
 	"", "\xc1", "\xc0", "\x90", "\x91\x80", "\x93\x80\x80\x80",
-	"\x92\x80",                                 // ends early
-	"\x92\x80\x01",                             // the second is no map
-	"\x92\x81\xa1z\x07\x81\xa1z\xa1z",          // the first counts, the second does not
+	"\x92\x80",                        // ends early
+	"\x92\x80\x01",                    // the second is no map
+	"\x92\x81\xa1z\x07\x81\xa1z\xa1z", // the first counts, the second does not
 	"\x92\x81\xa1z\x07\x82\xa1y\x01\xa1z\xc0",  // nor does this
 	"\x92\x81\x01\x01\x80", "GET / HTTP/1.1\r", // nothing of it
 }
