@@ -77,7 +77,7 @@ tasks:
       - .ci/deploy/run kubernetes {{.CLI_ARGS}}
 
   kafka:
-    desc: Test consumers on three brokers of Apache Kafka, with TLS, SCRAM, ACLs and kill -9; needs Java 17 and Maven
+    desc: Test consumers on three brokers of Apache Kafka, with TLS, SCRAM, ACLs and kill -9; needs Java 25 and Maven
     env:
       JUBATUS_TORTURE: "1"
     cmds:
@@ -85,7 +85,7 @@ tasks:
       - go test -count=1 -timeout 20m -v -run TestApacheKafka ./integration/kafka
 
   spark:
-    desc: Run the Spark recipe of docs/python.md against a cluster; needs Java 17
+    desc: Run the Spark recipe of docs/python.md against a cluster; needs Java 25
     env:
       JUBATUS_TORTURE: "1"
     cmds:

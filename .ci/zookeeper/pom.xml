@@ -8,7 +8,7 @@
     <dependency>
       <groupId>org.apache.zookeeper</groupId>
       <artifactId>zookeeper</artifactId>
-      <version>3.9.5</version>
+      <version>3.10.0</version>
     </dependency>
     <!-- A server needs these two, but a client does not. -->
     <dependency>

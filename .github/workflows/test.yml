@@ -21,6 +21,9 @@ jobs:
       - uses: actions/setup-go@v6
         with:
           go-version: "1.27"
+      - uses: actions/setup-python@v6
+        with:
+          python-version: "3.15"
       - run: go run ./cmd/jubatus demo
       - run: go test ./...
 
@@ -35,6 +38,10 @@ jobs:
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0 # the tests build earlier releases
-      - uses: mamba-org/setup-micromamba@v2 # for Python 3.8
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          environment-name: tools
+          create-args: python=3.15 pip nodejs=26 openjdk=25 maven
+      - run: echo "$MAMBA_ROOT_PREFIX/envs/tools/bin" >>"$GITHUB_PATH"
       - run: git config --global --add safe.directory "$PWD"
       - run: .ci/run

@@ -80,7 +80,7 @@ func (s clientSteps) run(t *testing.T, step, source string, p program) (report c
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "python3", "-B", need.File(t, "integration/compat/clients_steps.py"), step, s.release)
 	cmd.Dir = s.dir
-	cmd.Env = append(os.Environ(), "JUBATUS_PROGRAM="+p.path, "PYTHONPATH="+client+":"+need.Downloaded(t, "python-tables-1"))
+	cmd.Env = append(os.Environ(), "JUBATUS_PROGRAM="+p.path, "PYTHONPATH="+client+":"+need.Downloaded(t, "python-tables-2"))
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr
 	out, err := cmd.Output()

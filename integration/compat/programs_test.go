@@ -241,7 +241,7 @@ func TestDocumentedPython(t *testing.T) {
 	need.System(t)
 	t.Parallel()
 	need.Tools(t, "python3")
-	path := need.File(t, "rpc/python") + ":" + need.Downloaded(t, "python-tables-1")
+	path := need.File(t, "rpc/python") + ":" + need.Downloaded(t, "python-tables-2")
 	python := func(s stage, text string, args ...string) (string, error) {
 		variables := []string{"PYTHONPATH=" + path, "JUBATUS_PROGRAM=" + s.path, "XDG_STATE_HOME=" + s.home}
 		return execute(s.home, variables, append([]string{"python3", "-B", "-c", text}, args...)...)

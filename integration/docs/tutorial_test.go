@@ -220,8 +220,8 @@ func client(t *testing.T, proxy *rpc.Client) {
 // originalClient calls the tutorial's cluster with the original's Python package.
 func originalClient(t *testing.T) {
 	need.NoRace(t, "only the stage system installs the package")
-	need.Tools(t, "python3")
-	cmd := exec.CommandContext(t.Context(), "python3", "-B", harness.Path("integration/testdata/original_client.py"))
+	need.Tools(t, "/usr/bin/python3.11") // the package depends on a release of Tornado from 2018
+	cmd := exec.CommandContext(t.Context(), "/usr/bin/python3.11", "-B", harness.Path("integration/testdata/original_client.py"))
 	cmd.Env = append(os.Environ(), "PYTHONPATH="+need.Downloaded(t, "python-jubatus-1.1.0"))
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)

@@ -27,16 +27,7 @@ func Python(ctx context.Context, t testing.TB, args ...string) *exec.Cmd {
 func CurrentPython(t testing.TB, args ...string) *exec.Cmd {
 	t.Helper()
 	cmd := Python(t.Context(), t, args...)
-	cmd.Env = append(cmd.Env, "PYTHONPATH="+Path("rpc/python")+":"+need.Downloaded(t, "python-tables-1"))
-	return cmd
-}
-
-// OldestPython is like Python with the oldest interpreter that the client supports.
-func OldestPython(t testing.TB, args ...string) *exec.Cmd {
-	t.Helper()
-	cmd := Python(t.Context(), t, args...)
-	cmd.Path = filepath.Join(need.Downloaded(t, "python-3.8"), "bin", "python3.8")
-	cmd.Args[0] = cmd.Path
+	cmd.Env = append(cmd.Env, "PYTHONPATH="+Path("rpc/python")+":"+need.Downloaded(t, "python-tables-2"))
 	return cmd
 }
 

@@ -78,7 +78,7 @@ func Apache(t testing.TB, n int, s Security) (*Cluster, []*Broker) {
 }
 
 // release is that of .ci/kafka/pom.xml.
-const release = "4.3.2"
+const release = "4.4.0"
 
 func (b *Broker) start(t testing.TB, format ...string) {
 	t.Helper()

@@ -75,14 +75,14 @@ func Installed(t testing.TB) Release {
 	return Release{classpath}
 }
 
-// EachRelease runs a subtest with the system's ZooKeeper, and one with 3.9.
+// EachRelease runs a subtest with the system's ZooKeeper, and one with 3.10.
 func EachRelease(t *testing.T, test func(*testing.T, Release)) {
 	need.Long(t)
 	t.Run("installed", func(t *testing.T) { test(t, Installed(t)) })
-	t.Run("3.9", func(t *testing.T) {
+	t.Run("3.10", func(t *testing.T) {
 		need.NoRace(t, "the other release runs the same code with it")
 		need.Tools(t, "java")
-		test(t, Release{filepath.Join(need.Downloaded(t, "zookeeper-3.9.5"), "*")})
+		test(t, Release{filepath.Join(need.Downloaded(t, "zookeeper-3.10.0"), "*")})
 	})
 }
 

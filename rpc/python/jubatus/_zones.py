@@ -2,9 +2,9 @@
 
 import contextlib
 import datetime
-import importlib
 import re
 import warnings
+import zoneinfo
 from typing import Any, Callable, Dict, Iterable, List, Mapping, Optional
 
 from ._tables import Columns, Table, _is_missing, _parts
@@ -147,8 +147,8 @@ def _name(zone: Optional[datetime.tzinfo]) -> Optional[str]:
 
 
 def _seasonal_zones() -> List[datetime.tzinfo]:
-    """Returns the zones of _SEASONAL, or none in Python 3.8 or on a machine without a database of zones."""
+    """Returns the zones of _SEASONAL, or none on a machine without a database of zones."""
     try:
-        return list(map(importlib.import_module("zoneinfo").ZoneInfo, _SEASONAL))
-    except (ImportError, KeyError):
+        return list(map(zoneinfo.ZoneInfo, _SEASONAL))
+    except zoneinfo.ZoneInfoNotFoundError:
         return []

@@ -3,7 +3,6 @@
 import json
 import os
 import shutil
-import threading
 from typing import Any, Dict, Iterable, List, Mapping, Optional, Type, TypeVar, Union
 
 from . import _installed, _locks, _pool, _process
@@ -91,17 +90,6 @@ class Program:
                 raise StartError("cannot run %s: %s. %s" % (command[0], error.strerror, _installed.ADVICE)) from error
         self.address: Address = address
         self.stop = self._process.stop
-
-
-def _forked() -> None:
-    """Replaces the locks that cached_property has before Python 3.12, which a thread holds while a program starts."""
-    for attribute in vars(Services).values():
-        if hasattr(attribute, "lock"):
-            attribute.lock = threading.RLock()
-
-
-if hasattr(os, "register_at_fork"):
-    os.register_at_fork(after_in_child=_forked)
 
 
 def _is_model(name: str) -> bool:

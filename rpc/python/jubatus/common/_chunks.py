@@ -218,8 +218,8 @@ class Update:
             error._note = note
         elif type(error) in (TypeError, ValueError) and len(error.args) == 1:
             error.args = ("%s; %s" % (error, note),)
-        else:  # shown with the traceback from Python 3.11 on
-            vars(error).setdefault("__notes__", []).append(note)
+        else:
+            error.add_note(note)
 
     def _count_refused(self, error: RPCError) -> None:
         """Moves the number of learned rows from a server's answer to the counts."""

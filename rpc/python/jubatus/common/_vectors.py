@@ -50,7 +50,7 @@ class Layout:
 
     def encode(self, numbers: List[float]) -> bytes:
         """Returns the pairs of a vector, one after the other."""
-        if self._format is None:  # cached_property would take a lock, which the child of a fork could inherit
+        if self._format is None:
             self._starts = [b"\x92" + packb(name) + b"\xcb" for name in self.names]
             self._format = struct.Struct(">" + "".join(["%dsd" % len(start) for start in self._starts]))
 
