@@ -8,7 +8,6 @@ import pathlib
 import stat
 import sys
 import zipfile
-from typing import Dict, List
 
 MAX_SIZE = 40_000_000
 
@@ -21,13 +20,13 @@ PLATFORMS = {
 }
 
 
-def describe(platforms: List[str]) -> bytes:
+def describe(platforms: list[str]) -> bytes:
     """Returns the file WHEEL."""
     tags = "".join(f"Tag: py3-none-{platform}\n" for platform in platforms)
     return f"Wheel-Version: 1.0\nGenerator: jubatus\nRoot-Is-Purelib: false\n{tags}".encode()
 
 
-def record(files: Dict[str, bytes], own_name: str) -> bytes:
+def record(files: dict[str, bytes], own_name: str) -> bytes:
     """Returns the file RECORD."""
     lines = []
     for name, content in files.items():
@@ -36,7 +35,7 @@ def record(files: Dict[str, bytes], own_name: str) -> bytes:
     return "".join([*lines, f"{own_name},,\n"]).encode()
 
 
-def compress(files: Dict[str, bytes], executable: str) -> bytes:
+def compress(files: dict[str, bytes], executable: str) -> bytes:
     """Returns a zip file whose members have no time of their own."""
     output = io.BytesIO()
     with zipfile.ZipFile(output, "w") as archive:

@@ -6,14 +6,13 @@ The answer is a line with the trials, whose arms are set if the request is to ch
 import json
 import random
 import sys
-from typing import Optional
 
 import vowpalwabbit
 
 Trial = dict[str, float]
 
 
-def example(trial: Trial, arms: list[int], probability: Optional[float] = None) -> list[str]:
+def example(trial: Trial, arms: list[int], probability: float | None = None) -> list[str]:
     """Returns the lines for a trial. With the probability of its arm, they include the reward."""
     lines = [f"shared |U member={trial['Member']} device={trial['Device']}"]
     for arm in arms:

@@ -5,7 +5,7 @@ Each attempt of predict carries an id. The Go package internal/wire/attemptid de
 
 import os
 import threading
-from typing import Callable, Dict, List, Optional
+from collections.abc import Callable
 
 from ._gateways import start_thread
 
@@ -18,14 +18,14 @@ _FLUSH = 0.5  # seconds for which a client that ends waits for the delivery
 class Outbox:
     """Sends ids in the background. send takes the name of a model and some ids, and retries by itself."""
 
-    def __init__(self, send: Callable[[str, List[int]], None]) -> None:
+    def __init__(self, send: Callable[[str, list[int]], None]) -> None:
         self._send = send
         self._lock = threading.RLock()  # a signal handler may call predict, too
-        self._waiting: Dict[str, List[int]] = {}
+        self._waiting: dict[str, list[int]] = {}
         self._idle = threading.Event()
         self._idle.set()
 
-    def add(self, model: str, ids: List[int]) -> None:
+    def add(self, model: str, ids: list[int]) -> None:
         """Queues ids without waiting."""
         with self._lock:
             waiting = self._waiting.setdefault(model, [])
@@ -59,7 +59,7 @@ class Attempts:
         self._model = model
         self._packed_args = packed_args
         self._lock = threading.Lock()
-        self._begun: List[int] = []
+        self._begun: list[int] = []
         self._ended = False
 
     def begin(self) -> int:
@@ -76,7 +76,7 @@ class Attempts:
         """Returns the call's arguments with an id as a further one. Their number is in the first byte."""
         return bytes([self._packed_args[0] + 1]) + self._packed_args[1:] + b"\xb8attempt:%016x" % attempt
 
-    def end(self, used: Optional[int]) -> None:
+    def end(self, used: int | None) -> None:
         """Discards all attempts but the one whose answer the caller gets."""
         with self._lock:
             self._ended = True

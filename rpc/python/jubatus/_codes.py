@@ -2,7 +2,7 @@
 
 import datetime
 import re
-from typing import Iterable, List, Sequence, Set, Tuple
+from collections.abc import Iterable, Sequence
 
 _MAX_KEPT = 40000  # different values of a column; a century has fewer days
 
@@ -24,7 +24,7 @@ _DATE_NAME = re.compile(r"(^|[^a-z])(dates?|day|dt|fecha|week|month|time|datetim
 _CODE_NAME = re.compile(r"version|(^|[^a-z])(ver|release|revision|rev|build|kernel|firmware|fw|part|lot|batch|sku"
                         r"|serial|account|code|id|no|number|ip|score)s?($|[^a-z])")
 
-Days = List[datetime.date]  # different ones, in ascending order
+Days = list[datetime.date]  # different ones, in ascending order
 
 
 class Evidence:
@@ -33,8 +33,8 @@ class Evidence:
     def __init__(self) -> None:
         self.explicit = False  # whether a date has more than three numbers, such as a time of day or a month's name
         self.slashes = False
-        self.triples: Set[Tuple[str, ...]] = set()  # the different dates that are not in ISO 8601
-        self.iso_days: Set[Tuple[str, ...]] = set()
+        self.triples: set[tuple[str, ...]] = set()  # the different dates that are not in ISO 8601
+        self.iso_days: set[tuple[str, ...]] = set()
 
     def add_date(self, text: str, fields: Sequence[str]) -> None:
         self.explicit = self.explicit or bool(text.strip("0123456789./-"))
@@ -136,7 +136,7 @@ def _count_months(days: Days) -> int:
     return len({(day.year, day.month) for day in days})
 
 
-def _chance_to_stay_low(values: Set[int], limit: int, n: int) -> float:
+def _chance_to_stay_low(values: set[int], limit: int, n: int) -> float:
     """Returns the probability that n random numbers up to a limit are as low as the values."""
     return min(max(values) / limit, 1.0) ** n
 

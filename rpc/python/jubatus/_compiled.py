@@ -1,7 +1,8 @@
 """Unpacks answers with the compiled part of the package msgpack, from version 1.0 on, if that is installed."""
 
 import importlib
-from typing import Any, Callable, Iterator
+from collections.abc import Callable, Iterator
+from typing import Any
 
 
 def _find() -> Any:
@@ -26,7 +27,8 @@ class Unpacker:
 
     def __iter__(self) -> Iterator[Any]:
         """Yields the values that have arrived whole."""
-        return iter(self._values)
+        values: Iterator[Any] = iter(self._values)
+        return values
 
     def unpack(self) -> Any:
         """Returns the next value."""

@@ -4,7 +4,8 @@ import datetime
 import functools
 import re
 import warnings
-from typing import Any, Callable, Dict, Iterable, List, Mapping, Optional, Sequence, Set, Tuple
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from typing import Any
 
 from . import _codes
 from ._tables import Columns, Table, _is_missing, _parts
@@ -32,7 +33,7 @@ _PERIOD = re.compile(r"(?:19|20)\d\d(?:-(?:0[1-9]|1[0-2])|-?q[1-4])", re.ASCII)
 _LONGEST = 64
 
 
-def _split(text: str) -> Optional[Tuple[Sequence[str], Optional[str]]]:
+def _split(text: str) -> tuple[Sequence[str], str | None] | None:
     """Returns the three fields of a date in lower case, and the order that they show, if any."""
     match = _DATE.fullmatch(text)
     if match is None:
@@ -65,13 +66,13 @@ def _exists(fields: Sequence[str], order: str) -> bool:
 
 
 @functools.lru_cache(maxsize=4096)  # a column that may have codes is read to its end
-def _read(text: str) -> Tuple[Sequence[str], Optional[str], Sequence[str]]:
+def _read(text: str) -> tuple[Sequence[str], str | None, Sequence[str]]:
     """Returns the results of _split, and the orders in which the text is no date."""
     fields, shown = _split(text) or ((), None)
     return fields, shown, tuple(order for order in _ORDERS if not fields or not _exists(fields, shown or order))
 
 
-def _are_days(days: Set[int], years: Set[int]) -> bool:
+def _are_days(days: set[int], years: set[int]) -> bool:
     """21.07.15 exists in two orders, but days run through a whole month while years change little."""
     return len(days) >= 20 and max(days) >= 28 and 2 * len(years) <= len(days)
 
@@ -84,14 +85,14 @@ class _Evidence:
         self.dates = 0  # that are not in ISO 8601
         self.periods = 0  # such as months and quarters
         self.others = 0
-        self.shown: Optional[str] = None  # by the first date that shows its own order
+        self.shown: str | None = None  # by the first date that shows its own order
         self.codes = _codes.Evidence()
 
         # These attributes describe the dates that do not show their order.
-        self.examples: Set[str] = set()
+        self.examples: set[str] = set()
         self.misfits = dict.fromkeys(_ORDERS, 0)
-        self.first: Set[int] = set()
-        self.last: Set[int] = set()
+        self.first: set[int] = set()
+        self.last: set[int] = set()
         self.long_years = False
 
     def add(self, value: Any) -> None:
@@ -146,12 +147,12 @@ class _Evidence:
     def like_codes(self, key: str) -> bool:
         return self.codes.like_codes(key, self._possible() if self.examples else ["ymd"])
 
-    def _possible(self) -> List[str]:
+    def _possible(self) -> list[str]:
         """Returns the orders that the dates do not rule out."""
         fewest = min(self.misfits.values())
         return [order for order in _ORDERS if self.misfits[order] <= _PROOFS_PER_TYPO * fewest]
 
-    def notation(self) -> Optional[str]:
+    def notation(self) -> str | None:
         """Returns the one that the values prove."""
         if not self.examples:
             return self.shown
@@ -175,14 +176,14 @@ class _Evidence:
         return not self.dates or not may_be_codes and self.notation() is not None
 
 
-def of(table: Table, columns: Columns, wanted: Callable[[str], bool]) -> Dict[str, str]:
+def of(table: Table, columns: Columns, wanted: Callable[[str], bool]) -> dict[str, str]:
     """Returns the notation for each wanted key that needs one. Warns if the table does not prove it."""
     if table.sparse:
         return {}
 
     scanned = sorted(_scan(table, columns).items())
     dated = {key: evidence for key, evidence in scanned if evidence.has_dates() and not evidence.like_codes(key)}
-    proven: List[str] = list(filter(None, {evidence.notation() for evidence in dated.values() if evidence.examples}))
+    proven: list[str] = list(filter(None, {evidence.notation() for evidence in dated.values() if evidence.examples}))
 
     chosen = {key: "period" for key, evidence in scanned if evidence.has_periods() and wanted(key)}
     for key in filter(wanted, dated):
@@ -199,9 +200,9 @@ def of(table: Table, columns: Columns, wanted: Callable[[str], bool]) -> Dict[st
     return chosen
 
 
-def _scan(table: Table, columns: Columns) -> Dict[str, _Evidence]:
+def _scan(table: Table, columns: Columns) -> dict[str, _Evidence]:
     """Reads a table until all its columns are settled."""
-    found: Dict[str, _Evidence] = {}
+    found: dict[str, _Evidence] = {}
     settled = set()
     for part in _parts(table):
         for key, values in part:
@@ -213,7 +214,7 @@ def _scan(table: Table, columns: Columns) -> Dict[str, _Evidence]:
     return found
 
 
-def _observe(found: Dict[str, _Evidence], key: str, values: Iterable[Any]) -> bool:
+def _observe(found: dict[str, _Evidence], key: str, values: Iterable[Any]) -> bool:
     """Adds values to the evidence of a key and of its members. Reports whether these are settled."""
     for value in values:
         members = value if isinstance(value, Mapping) else _nested.struct(value)

@@ -2,7 +2,7 @@
 
 import threading
 import time
-from typing import Any, List, Optional
+from typing import Any
 
 from . import errors
 from ._attempts import Attempts
@@ -31,14 +31,14 @@ class Request:
         self.error: Any = None
         self.result: Any = None
         self.retryable = False  # whether another attempt may help and can do no harm
-        self.attempts: Optional[Attempts] = None  # only of a prediction that may reach several gateways
-        self.answered: Optional[int] = None  # the id of the attempt that has the result
-        self._attempt: Optional[int] = None  # the id of the latest one
-        self._tried: List[Gateway] = []  # in this round
+        self.attempts: Attempts | None = None  # only of a prediction that may reach several gateways
+        self.answered: int | None = None  # the id of the attempt that has the result
+        self._attempt: int | None = None  # the id of the latest one
+        self._tried: list[Gateway] = []  # in this round
         self._round = 0
-        self._hedge: Optional[Hedge] = None
+        self._hedge: Hedge | None = None
 
-    def follower(self, args: Any, gateway: Gateway) -> "Request":
+    def follower(self, args: Any, gateway: Gateway) -> Request:
         """Returns the request of another call of the method, which has been sent to a gateway."""
         request = Request(self.gateways, self.method, args, self.timeout)
         request._tried.append(gateway)

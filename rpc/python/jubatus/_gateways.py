@@ -12,7 +12,8 @@ import struct
 import sys
 import threading
 import time
-from typing import Callable, Collection, List, NoReturn, Optional, Sequence, Set
+from collections.abc import Callable, Collection, Sequence
+from typing import NoReturn
 
 from . import errors
 from .rpc import _CHUNK, _PING, _REQUEST, TLS, Address, Client, Future
@@ -48,8 +49,8 @@ class Gateway:
 
     def __init__(self, address: Address) -> None:
         self.address = address
-        self.idle: List["Channel"] = []
-        self.busy: Set["Channel"] = set()
+        self.idle: list[Channel] = []
+        self.busy: set[Channel] = set()
         self.heard = -math.inf  # when it last answered
         self.silent_since = math.inf  # since when a ping has been waiting after that
         self.abandon_at = math.inf  # when its calls fail, unless it answers before
@@ -60,7 +61,7 @@ class Gateway:
         self.reported = -math.inf
         self.admitted = False  # whether a call has succeeded, which shows that the client has a role
 
-    def own_channel(self) -> Optional["Channel"]:
+    def own_channel(self) -> Channel | None:
         """Returns the idle channel that has carried the current thread's updates, if there is one."""
         thread = threading.current_thread()
         return next((channel for channel in reversed(self.idle) if channel.updater is thread), None)
@@ -82,11 +83,11 @@ class Gateway:
         """Returns its standing. Without a recent report, that is good, so that the gateway is asked."""
         return self.report if self.has_report(now) else _GOOD
 
-    def is_worse(self, others: Collection["Gateway"]) -> bool:
+    def is_worse(self, others: Collection[Gateway]) -> bool:
         """Reports whether one of some gateways is up, and has last reported a better standing."""
         return any(other.report < self.report and not other.is_down(time.monotonic()) for other in others)
 
-    def is_barred(self, tried: Collection["Gateway"]) -> bool:
+    def is_barred(self, tried: Collection[Gateway]) -> bool:
         """Reports whether it is isolated, while a better gateway has merely failed a call or is slow."""
         return self.report >= _ISOLATED and self.is_worse(tried)
 
@@ -94,16 +95,16 @@ class Gateway:
 class Channel(Client):
     """A socket of a pool. Its user can give up while it waits."""
 
-    def __init__(self, gateway: Gateway, timeout: Optional[float], tls: Optional[TLS], token: Optional[str]) -> None:
+    def __init__(self, gateway: Gateway, timeout: float | None, tls: TLS | None, token: str | None) -> None:
         super().__init__(gateway.address, timeout, tls=tls, token=token)
         self.gateway = gateway
-        self.give_up: Optional[Callable[[], bool]] = None  # is asked at intervals while nothing arrives
-        self.connect_error: Optional[errors.RPCError] = None  # a call with this error was not sent
+        self.give_up: Callable[[], bool] | None = None  # is asked at intervals while nothing arrives
+        self.connect_error: errors.RPCError | None = None  # a call with this error was not sent
         self.pooled = False  # whether it has been idle in the pool
         self.announced = False  # whether the gateway has announced the reply that is being waited for
         self._waiting_since = 0.0
         self._full_timeout = timeout
-        self.updater: Optional[threading.Thread] = None  # has sent the latest update
+        self.updater: threading.Thread | None = None  # has sent the latest update
         self.used_at = -math.inf  # when it was last given back to the pool
 
     def is_reserved(self, now: float) -> bool:
@@ -197,7 +198,7 @@ class Channel(Client):
             self._late(self._timeout)
         self._lost("it has stopped answering")
 
-    def _late(self, seconds: Optional[float]) -> NoReturn:
+    def _late(self, seconds: float | None) -> NoReturn:
         # The caller knows its timeout, and not the part of it that was left for this socket.
         super()._late(max(round(seconds or 0, 1), self._full_timeout or 0))
 
@@ -205,8 +206,8 @@ class Channel(Client):
 class Gateways:
     """The gateways of one cluster, for any number of threads."""
 
-    def __init__(self, addresses: Sequence[Address], timeout: Optional[float], tls: Optional[TLS],
-                 token: Optional[str]) -> None:
+    def __init__(self, addresses: Sequence[Address], timeout: float | None, tls: TLS | None,
+                 token: str | None) -> None:
         self.all = [Gateway(address) for address in addresses]
         self.several = len(self.all) > 1
         self.closed = False
@@ -300,7 +301,7 @@ class Gateways:
         lost = channel._socket is None
         reusable = not lost and not channel._waiting
 
-        siblings: List[Channel] = []
+        siblings: list[Channel] = []
         with self._lock:
             gateway.busy.discard(channel)
             if reusable and not self.closed and len(gateway.idle) < MAX_IDLE:

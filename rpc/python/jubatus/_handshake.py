@@ -10,7 +10,6 @@ import socket
 import ssl
 import threading
 import time
-from typing import Optional
 
 # A fork waits for this lock, so its holder must not wait for the network. It is reentrant for signal handlers.
 openssl = threading.RLock()
@@ -49,7 +48,7 @@ def _advance(connection: ssl.SSLSocket) -> int:
     return 0
 
 
-def _wait(connection: ssl.SSLSocket, event: int, deadline: Optional[float]) -> None:
+def _wait(connection: ssl.SSLSocket, event: int, deadline: float | None) -> None:
     left = None if deadline is None else deadline - time.monotonic()
     with selectors.DefaultSelector() as selector:
         selector.register(connection, event)

@@ -4,19 +4,18 @@ import csv
 import pathlib
 import shutil
 import sysconfig
-from typing import Optional
 
 ADVICE = ('To get the program, install a platform wheel of this package with pip ("task release" builds them), or run '
           '"go install ./cmd/jubatus" in a clone of the repository; see docs/python.md there. '
           "JUBATUS_PROGRAM or the argument program can name the program's file")
 
 
-def program() -> Optional[str]:
+def program() -> str | None:
     """Returns the path of the program, if there is one. That of this package's wheel has its version, so it wins."""
     return _of_wheel() or shutil.which("jubatus") or shutil.which("jubatus", path=sysconfig.get_path("scripts"))
 
 
-def _of_wheel() -> Optional[str]:
+def _of_wheel() -> str | None:
     """Returns the program that the installer has recorded among this package's files."""
     site = pathlib.Path(__file__).absolute().parent.parent
     for record in site.glob("jubatus-*.dist-info/RECORD"):

@@ -1,7 +1,8 @@
 """Converts between an estimator's classes and a server's labels, which are texts."""
 
 import re
-from typing import Any, Callable, Dict, List, Optional, Sequence
+from collections.abc import Callable, Sequence
+from typing import Any
 
 _INTEGER = re.compile(r"([-+]?(?:0|[1-9][0-9]{0,19}))(?:\.0*)?")  # a code such as 007 is text
 _BOOLS = {"true": True, "false": False, "1": True, "0": False}
@@ -15,7 +16,7 @@ def _integer(label: str) -> int:
 
 
 # By the name of a type.
-_PARSERS: Dict[str, Callable[[str], Any]] = {
+_PARSERS: dict[str, Callable[[str], Any]] = {
     "int": _integer,
     "bool": lambda label: _BOOLS[label.lower()],
     "str": str,
@@ -31,7 +32,7 @@ def type_name(classes: Sequence[Any]) -> str:
     return next((name for name in ("float", "int", "bool") if name in names), "str")
 
 
-def parse(labels: Sequence[str], name: str) -> Optional[List[Any]]:
+def parse(labels: Sequence[str], name: str) -> list[Any] | None:
     """Returns labels as classes of a type, or None unless each is a different value of it."""
     try:
         classes = [_PARSERS[name](label) for label in labels]
@@ -40,6 +41,6 @@ def parse(labels: Sequence[str], name: str) -> Optional[List[Any]]:
     return classes if len(set(classes)) == len(labels) else None
 
 
-def infer(labels: Sequence[str]) -> List[Any]:
+def infer(labels: Sequence[str]) -> list[Any]:
     """Returns labels as integers or bools if all look like these, as pandas would read them from CSV."""
     return parse(labels, "int") or parse(labels, "bool") or list(labels)

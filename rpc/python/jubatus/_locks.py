@@ -5,10 +5,10 @@ import threading
 import weakref
 
 _guard = threading.RLock()
-_in_use: "weakref.WeakValueDictionary[int, threading.RLock]" = weakref.WeakValueDictionary()
+_in_use: weakref.WeakValueDictionary[int, threading.RLock] = weakref.WeakValueDictionary()
 
 
-def of(owner: object) -> "threading.RLock":
+def of(owner: object) -> threading.RLock:
     """Returns the lock of an object. It is reentrant, because a signal handler may interrupt its holder."""
     with _guard:
         return _in_use.setdefault(id(owner), threading.RLock())

@@ -5,7 +5,8 @@ import os
 import tempfile
 import threading
 import weakref
-from typing import Any, Iterator, Optional, Set, Type
+from collections.abc import Iterator
+from typing import Any
 
 from . import _locks, _pool, _process
 from ._modelfile import Path
@@ -17,17 +18,17 @@ from .program import Program
 class Model:
     """A model whose server starts at the first call, and ends with this object. Threads can share it."""
 
-    def __init__(self, service: Type[ClientBase], config: Any, content: Optional[bytes] = None) -> None:
+    def __init__(self, service: type[ClientBase], config: Any, content: bytes | None = None) -> None:
         """config is as for jubatus.local. content is that of a model file, and takes precedence."""
         self._service = service
         self._config = config
         self._content = content  # None unless it is up to date
-        self._program: Optional[Program] = None
+        self._program: Program | None = None
         self._client: Any = None
         self._datadir = ""  # that of the running server
-        self._unfinished: Set[str] = set()  # the ids of saves whose files may still be in _datadir
+        self._unfinished: set[str] = set()  # the ids of saves whose files may still be in _datadir
 
-    def client(self, program: Optional[Path]) -> Any:
+    def client(self, program: Path | None) -> Any:
         """Returns a client for queries. program is the path for starting the server, as for jubatus.local."""
         if not self._has_own_server():
             with _locks.of(self):
@@ -37,7 +38,7 @@ class Model:
         return self._client
 
     @contextlib.contextmanager
-    def updating(self, program: Optional[Path]) -> Iterator[Any]:
+    def updating(self, program: Path | None) -> Iterator[Any]:
         """Yields a client for updates. Copies and forks wait for the with statement."""
         with _locks.of(self):
             client = self.client(program)
@@ -107,7 +108,7 @@ class Model:
             if code is not None:
                 raise TransportError("the estimator's server has ended with code %d, so its model is lost" % code)
 
-    def _start(self, path: Optional[Path]) -> None:
+    def _start(self, path: Path | None) -> None:
         with _process.TemporaryFolder() as folder:
             config = self._config
             # A fork by C code has no content, and so asks its parent's server now.
@@ -125,7 +126,7 @@ class Model:
         self._content = None
 
 
-_copied: "weakref.WeakSet[Model]" = weakref.WeakSet()
+_copied: weakref.WeakSet[Model] = weakref.WeakSet()
 _forking = threading.local()  # its attribute locks has those that the thread holds for its fork
 
 

@@ -6,7 +6,7 @@ import os
 import struct
 import tempfile
 import zlib
-from typing import Any, Dict, List, NamedTuple, Tuple, Union
+from typing import Any, NamedTuple, Union
 
 from .msgpack import packb, unpackb
 
@@ -22,8 +22,8 @@ _NOTE = "estimator "  # precedes the JSON of a note
 
 class Description(NamedTuple):
     service: str
-    config: Dict[str, Any]  # without the note
-    note: Dict[str, Any]  # what an estimator knows besides the model; may be empty
+    config: dict[str, Any]  # without the note
+    note: dict[str, Any]  # what an estimator knows besides the model; may be empty
 
 
 def describe(content: bytes) -> Description:
@@ -41,7 +41,7 @@ def describe(content: bytes) -> Description:
     return Description(system[_TYPE].decode(), config, parsed)
 
 
-def rewrite(content: bytes, config: Dict[str, Any], note: Dict[str, Any]) -> bytes:
+def rewrite(content: bytes, config: dict[str, Any], note: dict[str, Any]) -> bytes:
     """Returns the same model with another configuration and note."""
     start, system, user = _split(content)
 
@@ -75,7 +75,7 @@ def write(path: Path, content: bytes) -> None:
             os.remove(temporary)
 
 
-def _split(content: bytes) -> Tuple[bytes, List[Any], bytes]:
+def _split(content: bytes) -> tuple[bytes, list[Any], bytes]:
     """Returns the start of the header, the decoded system block and the user block."""
     if len(content) < _HEADER.size or not content.startswith(_MAGIC):
         raise ValueError("it is not a model file")

@@ -2,7 +2,8 @@
 
 import collections
 import re
-from typing import Any, Callable, Dict, List, Mapping, Set
+from collections.abc import Callable, Mapping
+from typing import Any
 
 from . import _dates
 from ._tables import Columns, Table, _is_missing, _parts
@@ -19,7 +20,7 @@ def has_any(declared: Mapping[str, Any]) -> bool:
     return any(isinstance(each, Mapping) and each.get("ngrams") for each in declared.values())
 
 
-def declare(table: Table, columns: Columns, declared: Dict[str, Any], rename: Callable[[str], str]) -> None:
+def declare(table: Table, columns: Columns, declared: dict[str, Any], rename: Callable[[str], str]) -> None:
     """Gives n-grams to the declared columns of texts, and to the undeclared ones of the table. Raises ValueError
     if there are none. rename returns the key for a column's name."""
     for key, declaration in declared.items():
@@ -38,11 +39,11 @@ def declare(table: Table, columns: Columns, declared: Dict[str, Any], rename: Ca
         raise ValueError('ngrams needs a column of texts, but X has none. config can declare one as "text"')
 
 
-def _strings(table: Table, columns: Columns, wanted: Callable[[str], bool]) -> Dict[str, List[str]]:
+def _strings(table: Table, columns: Columns, wanted: Callable[[str], bool]) -> dict[str, list[str]]:
     """Returns the first strings of the wanted columns that have mostly words, rather than numbers or times."""
-    seen: Dict[Any, int] = collections.Counter()
-    worded: Dict[Any, List[str]] = collections.defaultdict(list)
-    complete: Set[Any] = set()
+    seen: dict[Any, int] = collections.Counter()
+    worded: dict[Any, list[str]] = collections.defaultdict(list)
+    complete: set[Any] = set()
     for part in _parts(table):
         for key, values in part:
             if key in complete:
@@ -66,7 +67,7 @@ def _has_words(value: Any) -> bool:
     return not _dates._ISO.fullmatch(text) and not _dates._DATE.fullmatch(text)
 
 
-def _is_free_text(values: List[str]) -> bool:
+def _is_free_text(values: list[str]) -> bool:
     """Reports whether some values have several words, and all are too varied for categories."""
     different = set(values)
     varied = len(different) > _FEW_VALUES or 2 * len(different) > len(values)

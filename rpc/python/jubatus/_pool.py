@@ -8,7 +8,8 @@ import os
 import threading
 import time
 import weakref
-from typing import Any, Callable, Deque, Dict, List, Optional, Sequence, Tuple
+from collections.abc import Callable, Sequence
+from typing import Any
 
 from . import _attempts, errors
 from ._failover import Request
@@ -23,8 +24,8 @@ _MAX_FOLLOWERS = 63  # of one call. The gateway's health is not checked between 
 class Pool(Client):
     """A Client whose threads do not wait for each other. It is pickled as its settings."""
 
-    def __init__(self, addresses: Sequence[Address], timeout: Optional[float], tls: Optional[TLS] = None,
-                 token: Optional[str] = None) -> None:
+    def __init__(self, addresses: Sequence[Address], timeout: float | None, tls: TLS | None = None,
+                 token: str | None = None) -> None:
         super().__init__(addresses[0], timeout, tls=tls, token=token)
         self.addresses = list(addresses)
         self._reset()
@@ -34,9 +35,9 @@ class Pool(Client):
         self._gateways = Gateways(self.addresses, self._timeout, self._tls, self._token)
         self._discards = _attempts.Outbox(functools.partial(_discard, self._gateways))
         self._slots = Slots(SIZE)
-        self._pipelines: Dict[threading.Thread, Pipeline] = {}  # those with unfinished calls
+        self._pipelines: dict[threading.Thread, Pipeline] = {}  # those with unfinished calls
 
-    def __reduce__(self) -> Tuple[Any, ...]:
+    def __reduce__(self) -> tuple[Any, ...]:
         return Pool, (self.addresses, self._timeout, self._tls, self._token)
 
     def connect(self) -> None:
@@ -80,7 +81,7 @@ class Pool(Client):
             request.attempts = _attempts.Attempts(self._discards, args[0], packed)
         return request
 
-    def _new_pipeline(self, request: Request, nested: bool = False) -> "Pipeline":
+    def _new_pipeline(self, request: Request, nested: bool = False) -> Pipeline:
         """Returns the thread's next pipeline. A nested one is for a single call, and does not replace the thread's."""
         thread = threading.current_thread()
         slots = self._slots
@@ -114,7 +115,7 @@ class Pool(Client):
 _DISCARD_TIMEOUT = 10.0  # seconds
 
 
-def _discard(gateways: Gateways, model: str, attempts: List[int]) -> None:
+def _discard(gateways: Gateways, model: str, attempts: list[int]) -> None:
     """Takes ids to any gateway. They are lost if none answers in time."""
     request = Request(gateways, _attempts.METHOD, [model, attempts], _DISCARD_TIMEOUT)
     request.idempotent = True
@@ -129,7 +130,7 @@ class Slots:
         self._free = threading.Semaphore(size)
         self._turnstile = threading.Lock()
 
-    def acquire(self, timeout: Optional[float]) -> bool:
+    def acquire(self, timeout: float | None) -> bool:
         began = time.monotonic()
         with self._turnstile:  # whose holder began earlier, and has the same timeout
             left = None if timeout is None else max(began + timeout - time.monotonic(), 0)
@@ -149,17 +150,17 @@ class Pipeline:
         self._channel = channel
         self._lock = threading.RLock()  # any thread may wait for a call
         self._pid = os.getpid()
-        self._calls: Deque[Call] = collections.deque()
+        self._calls: collections.deque[Call] = collections.deque()
         self._only_queries = True
         self._failed = False  # whether the gateway has failed a call
         self._retries = True
-        self._reader: Optional[int] = None  # the id of the thread that waits for an answer
+        self._reader: int | None = None  # the id of the thread that waits for an answer
 
     def interrupted(self) -> bool:
         """Reports whether the caller has interrupted its own thread's wait for an answer, as a signal handler does."""
         return self._reader == threading.get_ident()
 
-    def send(self, request: Request) -> Optional["Call"]:
+    def send(self, request: Request) -> Call | None:
         """Begins a call, or returns None if the pipeline has ended."""
         with self._lock:
             leaving = bool(self._calls) and self._gateways.should_leave(self._channel.gateway)
@@ -180,7 +181,7 @@ class Pipeline:
             finally:
                 self._end_if_empty()
 
-    def follow(self, leader: "Call", method: bytes, args: bytes) -> Optional["Follower"]:
+    def follow(self, leader: Call, method: bytes, args: bytes) -> Follower | None:
         """Begins a call of the leader's method, or returns None if that needs a request of its own."""
         with self._lock:
             is_last = bool(self._calls) and self._calls[-1] is leader
@@ -203,7 +204,7 @@ class Pipeline:
                 self._end_if_empty()
             return True
 
-    def flush(self, call: "Call") -> None:
+    def flush(self, call: Call) -> None:
         """Sends the requests now."""
         with self._lock:
             began = time.monotonic()
@@ -215,7 +216,7 @@ class Pipeline:
                     self.wait(call)
                     raise
 
-    def wait(self, call: "Call") -> None:
+    def wait(self, call: Call) -> None:
         """Finishes a call, and those before it."""
         if os.getpid() != self._pid:
             call._callback = None
@@ -261,7 +262,7 @@ class Pipeline:
             self._reader = None
             call.set(request.error, request.result)
 
-    def _settle_follower(self, leader: Request, follower: "Follower") -> None:
+    def _settle_follower(self, leader: Request, follower: Follower) -> None:
         request = leader.follower(_Packed([follower.args]), self._channel.gateway)
         self._settle(request, follower)
         follower.set(request.error, request.result)
@@ -299,10 +300,10 @@ class Call(Future):
         super().__init__(channel)
         self.request = request
         self.attempt = attempt  # the first one
-        self.followers: List[Follower] = []
+        self.followers: list[Follower] = []
         self._pipeline = pipeline
 
-    def _follow(self, method: bytes, args: bytes) -> Optional[Future]:
+    def _follow(self, method: bytes, args: bytes) -> Future | None:
         if self.request.attempts is not None or len(self.followers) == _MAX_FOLLOWERS:
             return None
         return self._pipeline.follow(self, method, args)
@@ -333,7 +334,7 @@ class Follower(Future):
         return super().get()
 
 
-_pools: "weakref.WeakSet[Pool]" = weakref.WeakSet()
+_pools: weakref.WeakSet[Pool] = weakref.WeakSet()
 
 
 def _forked() -> None:

@@ -10,7 +10,7 @@ import tempfile
 import threading
 import time
 import weakref
-from typing import IO, List, Tuple
+from typing import IO
 
 from .rpc import Address
 
@@ -40,7 +40,7 @@ class Process:
 
     _running = False
 
-    def __init__(self, command: List[str], log: IO[bytes]) -> None:
+    def __init__(self, command: list[str], log: IO[bytes]) -> None:
         self._owner = os.getpid()
         with _spawning:
             self._socket, theirs = socket.socketpair()
@@ -86,7 +86,7 @@ class Process:
         self.stop()
 
 
-def start(command: List[str]) -> Tuple[Process, Address]:
+def start(command: list[str]) -> tuple[Process, Address]:
     """Starts a server, and waits until it answers calls. Raises Ended or OSError if that fails."""
     try:
         return _start_owned(command)
@@ -107,7 +107,7 @@ class TemporaryFolder:
         shutil.rmtree(self._path, ignore_errors=True)
 
 
-def _start_owned(command: List[str]) -> Tuple[Process, Address]:
+def _start_owned(command: list[str]) -> tuple[Process, Address]:
     """Starts a server that chooses and reports its port."""
     for _ in range(_ATTEMPTS):
         with tempfile.TemporaryFile() as log, contextlib.ExitStack() as cleanup:
@@ -125,7 +125,7 @@ def _start_owned(command: List[str]) -> Tuple[Process, Address]:
     raise Ended(output)
 
 
-def _start_wrapped(command: List[str]) -> Tuple[Process, Address]:
+def _start_wrapped(command: list[str]) -> tuple[Process, Address]:
     """Starts a server through a wrapper script on a free port, which another process may take first."""
     logs_elsewhere = any(word.startswith(("--log_file", "--log_config", "-g")) for word in command)
     for _ in range(_ATTEMPTS):
@@ -174,7 +174,7 @@ def _output(process: Process, log: IO[bytes]) -> str:
     return text[max(text.rfind(" FATAL "), 0):].strip() or "exit code %d" % process.child.returncode
 
 
-_processes: "weakref.WeakSet[Process]" = weakref.WeakSet()
+_processes: weakref.WeakSet[Process] = weakref.WeakSet()
 
 # Forks wait for this lock. One during Popen would inherit descriptors for whose end the parent waits.
 _spawning = threading.RLock()

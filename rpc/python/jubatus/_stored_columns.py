@@ -2,7 +2,8 @@
 
 import re
 import warnings
-from typing import Any, Dict, Iterable, List, Mapping, Optional, Sequence, Set, Union
+from collections.abc import Iterable, Mapping, Sequence
+from typing import Any
 
 from ._tables import Columns, Table, _some
 
@@ -10,7 +11,7 @@ _ZERO = "0"  # the mark for missing values of a rare column, as jubatus learn de
 _MAX_RARE = 5000  # declarations of rare columns, as in jubatus learn
 
 
-def record(columns: Columns) -> Optional[Dict[str, Any]]:
+def record(columns: Columns) -> dict[str, Any] | None:
     """Returns what a model does not know about the first table, or None if the columns are from the model itself."""
     if isinstance(columns, ModelColumns):
         return None
@@ -20,7 +21,7 @@ def record(columns: Columns) -> Optional[Dict[str, Any]]:
             "usual": sorted(columns.usual), "zeros": None if columns.zeros is None else sorted(columns.zeros)}
 
 
-def declare_rare(columns: Columns, learned: Sequence[Any], declared: Dict[str, Any]) -> bool:
+def declare_rare(columns: Columns, learned: Sequence[Any], declared: dict[str, Any]) -> bool:
     """Declares 0 as missing where the estimator omits it. Reports whether that covers all such columns."""
     if columns.zeros is None:
         return True
@@ -34,7 +35,7 @@ def declare_rare(columns: Columns, learned: Sequence[Any], declared: Dict[str, A
     return all(_omits_zeros(declared.get(key)) for key in rare)
 
 
-def restore(recorded: Optional[Mapping[str, Any]], learned: Sequence[Any], declared: Mapping[str, Any],
+def restore(recorded: Mapping[str, Any] | None, learned: Sequence[Any], declared: Mapping[str, Any],
             owner: str) -> Columns:
     """Returns the columns of a model, given the results of record and get_columns, and its declarations."""
     used = [each for each in learned if each.count and each.kind not in ("ignored", "weight")]
@@ -73,7 +74,7 @@ class ModelColumns(Columns):
             dense = (key for key in keys if key in self.common or key in declared)
             self.zeros = _all_roots(key for key in dense if not _omits_zeros(declared.get(key)))
 
-    def _match(self, table: Table) -> Mapping[str, Union[int, str]]:
+    def _match(self, table: Table) -> Mapping[str, int | str]:
         if table.names is None:
             if not self.ordered and self.width != 1:
                 raise ValueError("X has no feature names, but the model does not record the order of its columns; "
@@ -98,7 +99,7 @@ class ModelColumns(Columns):
         return all(roots(key) & positions for key in self.common) and str(width - 1) in self.known
 
 
-def _covers(recorded: Mapping[str, Any], keys: List[str]) -> bool:
+def _covers(recorded: Mapping[str, Any], keys: list[str]) -> bool:
     """Reports whether the recorded columns have all keys. A served model may have learned further ones."""
     if not recorded["ordered"]:
         return True
@@ -108,7 +109,7 @@ def _covers(recorded: Mapping[str, Any], keys: List[str]) -> bool:
     return all(roots(key) & names for key in keys)
 
 
-def _order(keys: List[str], declared: Mapping[str, Any]) -> Optional[List[str]]:
+def _order(keys: list[str], declared: Mapping[str, Any]) -> list[str] | None:
     """Returns the names for the columns of a matrix, or None if they are unknown."""
     # Only jubatus learn declares the target, and it keeps the order of its file.
     options = {key: _options(declaration) for key, declaration in declared.items()}
@@ -121,13 +122,13 @@ def _order(keys: List[str], declared: Mapping[str, Any]) -> Optional[List[str]]:
     return inputs
 
 
-def _consecutive(keys: List[str], first: int) -> Optional[List[str]]:
+def _consecutive(keys: list[str], first: int) -> list[str] | None:
     """Returns keys in their order if they are the numbers from first on, and otherwise None."""
     numbers = _numbers(first, len(keys))
     return numbers if keys and set(keys) == set(numbers) else None
 
 
-def _numbers(first: int, count: int) -> List[str]:
+def _numbers(first: int, count: int) -> list[str]:
     return [str(first + i) for i in range(count)]
 
 
@@ -139,10 +140,10 @@ def _omits_zeros(declaration: Any) -> bool:
     return _ZERO in (_options(declaration).get("missing") or ())
 
 
-def roots(key: str) -> Set[str]:
+def roots(key: str) -> set[str]:
     """Returns the names of the columns from which a key may come: user/age is also a part of user."""
     return {key, *(key[:separator.start()] for separator in re.finditer(r"[/\[]", key))}
 
 
-def _all_roots(keys: Iterable[str]) -> Set[str]:
+def _all_roots(keys: Iterable[str]) -> set[str]:
     return {root for key in keys for root in roots(key)}

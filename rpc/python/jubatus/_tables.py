@@ -4,7 +4,8 @@ import collections
 import itertools
 import re
 import warnings
-from typing import Any, Callable, Collection, Dict, Iterable, Iterator, List, Mapping, Optional, Set, Tuple, Union
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
+from typing import Any
 
 from .common import _encoding, _nested, _values
 from .common._frames import Column, Frame
@@ -22,14 +23,14 @@ class Table:
         # Without a frame, this yields the rows. Their keys are names, or positions if names is None.
         self.rows: Callable[[], Iterator[Mapping[Any, Any]]] = lambda: iter(())
         self.count = 0
-        self.names: Optional[List[str]] = None
+        self.names: list[str] | None = None
         self.width = 0
         self.ordered = True  # whether the columns have an order, which the keys of dictionaries do not
         self.sparse = hasattr(X, "tocsr")  # whether an omitted value is 0 instead of missing
         self.texts = False
         self.tuples = False  # whether the rows are Spark's, which are matched by position if their names do not match
-        self.categories: List[str] = []  # the columns that a frame stores as such
-        self.zoned: Set[str] = set()  # the columns whose type has one time zone for all values
+        self.categories: list[str] = []  # the columns that a frame stores as such
+        self.zoned: set[str] = set()  # the columns whose type has one time zone for all values
         columns = _values.columns(X)
         if columns is not None:
             self.names = [_key(column) for column in columns]
@@ -47,7 +48,7 @@ class Table:
         else:
             self._read_rows(list(_values.rows(X)))
 
-    def keys(self) -> List[Any]:
+    def keys(self) -> list[Any]:
         """Returns those of a frame's columns."""
         return list(range(self.width)) if self.names is None else list(self.names)
 
@@ -59,7 +60,7 @@ class Table:
         self.rows = lambda: (dict(zip(matrix.indices[start:end].tolist(), matrix.data[start:end].tolist()))
                              for start, end in zip(matrix.indptr, matrix.indptr[1:]))
 
-    def _read_rows(self, rows: List[Any]) -> None:
+    def _read_rows(self, rows: list[Any]) -> None:
         self.count = len(rows)
         fields = _nested.spark_fields(rows[0]) if rows else None
         if fields and len(set(fields)) == len(fields) and all(_nested.spark_fields(row) == fields for row in rows):
@@ -93,15 +94,15 @@ class Columns:
         self.width = table.width
         self.ordered = table.ordered
         # The keys that all learned dictionaries had. Others may come and go.
-        self.usual: Set[str] = set() if table.ordered else set(table.names or ())
+        self.usual: set[str] = set() if table.ordered else set(table.names or ())
         # To a model, an omitted number is missing. So a column gets either all its zeros or none, which keeps wide
         # sparse matrices fast. These are the columns that get them.
-        self.zeros: Optional[Set[str]] = None  # all
+        self.zeros: set[str] | None = None  # all
         if table.width > _NARROW:
             self.zeros = {self._name(key) for key in _dense(table)}
 
     def data(self, table: Table, learn: bool, rename: Callable[[str], str],
-             extra: Optional[Tuple[str, Any]] = None) -> Iterator[bytes]:
+             extra: tuple[str, Any] | None = None) -> Iterator[bytes]:
         """Returns an encoded datum for each row, or raises ValueError if the columns do not match.
 
         rename returns the key for a column's name. extra is the key and the array of a last column.
@@ -121,9 +122,9 @@ class Columns:
         names = [self._name(positions.get(key, key)) for key in table.keys()]
         return self._by_columns(table.frame, names, rename, extra)
 
-    def _by_rows(self, table: Table, positions: Mapping[str, Union[int, str]], rename: Callable[[str], str],
-                 extra: Optional[Tuple[str, Any]]) -> Iterator[bytes]:
-        omitted: Dict[str, float] = {}
+    def _by_rows(self, table: Table, positions: Mapping[str, int | str], rename: Callable[[str], str],
+                 extra: tuple[str, Any] | None) -> Iterator[bytes]:
+        omitted: dict[str, float] = {}
         if table.sparse:
             omitted = dict.fromkeys(map(self._name, range(self.width)) if self.zeros is None else self.zeros, 0.0)
         for i, row in enumerate(table.rows()):
@@ -138,8 +139,8 @@ class Columns:
                 datum[extra[0]] = float(extra[1][i])
             yield _encoding.datum(datum)
 
-    def _by_columns(self, frame: Frame, names: List[str], rename: Callable[[str], str],
-                    extra: Optional[Tuple[str, Any]]) -> Iterator[bytes]:
+    def _by_columns(self, frame: Frame, names: list[str], rename: Callable[[str], str],
+                    extra: tuple[str, Any] | None) -> Iterator[bytes]:
         order = sorted(range(len(names)), key=names.__getitem__)  # as for rows
         keys = [rename(names[i]) for i in order]
         if extra is not None:
@@ -154,9 +155,9 @@ class Columns:
             yield from _encoding.columns(keys, columns)
             start = end
 
-    def declarations(self, table: Table) -> Dict[str, Any]:
+    def declarations(self, table: Table) -> dict[str, Any]:
         """Returns the kinds of the columns of the first table that a model cannot infer from their values."""
-        numerals: Dict[Any, bool] = {}  # whether all values of a column are numbers in strings
+        numerals: dict[Any, bool] = {}  # whether all values of a column are numbers in strings
         for columns in _parts(table):
             for key, values in columns:
                 for value in values:
@@ -166,18 +167,18 @@ class Columns:
                         numerals[key] = isinstance(value, str) and bool(_NUMERAL.fullmatch(value))
             if len(numerals) == table.width and not any(numerals.values()):
                 break
-        kinds: Dict[str, Any] = {self._name(key): {"kind": "category", "guessed": True}
+        kinds: dict[str, Any] = {self._name(key): {"kind": "category", "guessed": True}
                                  for key, only in numerals.items() if only}
         kinds.update(dict.fromkeys(table.categories, "category"))
         return dict(sorted(kinds.items()))
 
-    def _name(self, key: Union[str, int]) -> str:
+    def _name(self, key: str | int) -> str:
         """Returns the name of a column, given that or its position."""
         if isinstance(key, str):
             return key
         return str(key) if self.names is None else self.names[key]
 
-    def _match(self, table: Table) -> Mapping[str, Union[int, str]]:
+    def _match(self, table: Table) -> Mapping[str, int | str]:
         """Checks the columns of a table. Returns the positions for its names if it is not matched by name."""
         if table.names is None:
             if not self.ordered and self.width != 1:
@@ -216,17 +217,17 @@ class Columns:
                              % (table.width, self.owner, self.width))
 
 
-def _parts(table: Table) -> Iterator[Iterable[Tuple[Any, Column]]]:
+def _parts(table: Table) -> Iterator[Iterable[tuple[Any, Column]]]:
     """Yields successive parts of a table, each as the keys and the values of its columns."""
     if table.frame is None:
         return (((key, [value]) for key, value in row.items()) for row in table.rows())
     return (zip(table.keys(), part) for part in table.frame.slices())
 
 
-def _dense(table: Table) -> List[Any]:
+def _dense(table: Table) -> list[Any]:
     """Returns the keys of the columns that are not mostly zeros."""
-    present: Dict[Any, int] = collections.Counter()
-    zeros: Dict[Any, int] = collections.Counter()
+    present: dict[Any, int] = collections.Counter()
+    zeros: dict[Any, int] = collections.Counter()
     for columns in _parts(table):
         for key, values in columns:
             present[key] += len(values)
@@ -236,7 +237,7 @@ def _dense(table: Table) -> List[Any]:
             if (count if table.sparse else table.count) - zeros[key] >= _DENSE * table.count]
 
 
-def _without_zeros(values: Column) -> List[Any]:
+def _without_zeros(values: Column) -> list[Any]:
     return [None if _is_zero(value) else value for value in values]
 
 
@@ -250,7 +251,7 @@ def _named(row: Any) -> Mapping[str, Any]:
     return values if set(map(type, values)) <= {str} else {_key(key): value for key, value in values.items()}
 
 
-def _types(frame: Any) -> List[Any]:
+def _types(frame: Any) -> list[Any]:
     """Returns the types of the columns of pandas, Polars or Arrow."""
     return list(frame.schema.types if hasattr(frame, "to_pylist") else getattr(frame, "dtypes", ()))
 

@@ -5,7 +5,8 @@ import datetime
 import re
 import warnings
 import zoneinfo
-from typing import Any, Callable, Dict, Iterable, List, Mapping, Optional
+from collections.abc import Callable, Iterable, Mapping
+from typing import Any
 
 from ._tables import Columns, Table, _is_missing, _parts
 from .common import _nested
@@ -46,7 +47,7 @@ class _Evidence:
             self.seasonal = [zone for zone in self.seasonal
                              if datetime.datetime.fromtimestamp(time.timestamp(), zone).utcoffset() == offset]
 
-    def zones(self) -> List[str]:
+    def zones(self) -> list[str]:
         """Returns the zones that fit, the likeliest first. Times of one season fit both an offset and a rule."""
         if self.name:
             return [self.name]
@@ -59,10 +60,10 @@ class _Evidence:
         return [fixed, *seasonal] if fixed in _YEAR_ROUND else [*seasonal, fixed]
 
 
-_Found = Dict[str, Optional[_Evidence]]  # None for a key that has other values than times with offsets
+_Found = dict[str, _Evidence | None]  # None for a key that has other values than times with offsets
 
 
-def of(table: Table, columns: Columns, wanted: Callable[[str], bool]) -> Dict[str, str]:
+def of(table: Table, columns: Columns, wanted: Callable[[str], bool]) -> dict[str, str]:
     """Returns the zone for each wanted key whose values are all times in one zone. Warns if it is a guess."""
     if table.sparse or table.count < _MIN_ROWS:
         return {}
@@ -121,7 +122,7 @@ def _is_blank(value: Any) -> bool:
     return not value.strip() if isinstance(value, str) else _is_missing(value)
 
 
-def _time(value: Any) -> Optional[datetime.datetime]:
+def _time(value: Any) -> datetime.datetime | None:
     """Returns a value as a time, or None unless it is one with an offset."""
     if isinstance(value, datetime.datetime):
         return None if value.tzinfo is None else value
@@ -135,9 +136,9 @@ def _time(value: Any) -> Optional[datetime.datetime]:
         return None
 
 
-def _name(zone: Optional[datetime.tzinfo]) -> Optional[str]:
+def _name(zone: datetime.tzinfo | None) -> str | None:
     """Returns the name of UTC, or of a zone of zoneinfo, pytz or dateutil."""
-    if zone is datetime.timezone.utc:
+    if zone is datetime.UTC:
         return "UTC"
     name = getattr(zone, "key", None) or getattr(zone, "zone", None)
     if isinstance(name, str):
@@ -146,7 +147,7 @@ def _name(zone: Optional[datetime.tzinfo]) -> Optional[str]:
     return file[1] if file else None
 
 
-def _seasonal_zones() -> List[datetime.tzinfo]:
+def _seasonal_zones() -> list[datetime.tzinfo]:
     """Returns the zones of _SEASONAL, or none on a machine without a database of zones."""
     try:
         return list(map(zoneinfo.ZoneInfo, _SEASONAL))

@@ -7,7 +7,8 @@ import json
 import os
 import random
 import warnings
-from typing import Any, Callable, Dict, Iterable, Iterator, List, Mapping, Optional, Type, TypeVar, Union
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from typing import Any, TypeVar
 
 from . import _dates, _labels, _locks, _model, _modelfile, _ngrams, _stored_columns, _tables, _zones
 from . import program as _program
@@ -39,7 +40,7 @@ def _table(X: Any) -> _tables.Table:
     return _tables.Table(X)
 
 
-def _label(value: Any) -> Optional[str]:
+def _label(value: Any) -> str | None:
     """Returns the text for a class. True and 1 are the same class, as in numpy."""
     return _values.name(int(value) if isinstance(value, (bool, _numpy.bool_)) else value)
 
@@ -57,7 +58,7 @@ def _weights(sample_weight: Any, rows: int) -> Any:
     return _numpy.broadcast_to(weights, rows)
 
 
-def _declarable(config: Any) -> Optional[Dict[str, Any]]:
+def _declarable(config: Any) -> dict[str, Any] | None:
     """Returns a configuration as a dictionary if it has edition 3 of the method adaptive, and otherwise None."""
     try:
         if isinstance(config, os.PathLike) or isinstance(config, str) and not config.lstrip().startswith("{"):
@@ -75,12 +76,12 @@ def _declarable(config: Any) -> Optional[Dict[str, Any]]:
 class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
     _SERVICE: Any = None
     _CONFIG: Mapping[str, Any] = {}
-    _declared: Optional[Dict[str, Any]]  # the configuration, if it can declare columns
+    _declared: dict[str, Any] | None  # the configuration, if it can declare columns
     _present_forms = False  # whether the model is known to have no values in their earlier forms
     ngrams = False  # for stored pickles that lack the attribute
 
-    def __init__(self, config: Union[Mapping[str, Any], _modelfile.Path, None] = None, passes: Optional[int] = None,
-                 shuffle: bool = True, program: Optional[_modelfile.Path] = None, ngrams: bool = False) -> None:
+    def __init__(self, config: Mapping[str, Any] | _modelfile.Path | None = None, passes: int | None = None,
+                 shuffle: bool = True, program: _modelfile.Path | None = None, ngrams: bool = False) -> None:
         self.config = config
         self.passes = passes
         self.shuffle = shuffle
@@ -115,7 +116,7 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
         _modelfile.write(path, _modelfile.rewrite(content, config, note))
 
     @classmethod
-    def load(cls: Type[_Self], path: _modelfile.Path, program: Optional[_modelfile.Path] = None) -> _Self:
+    def load(cls: type[_Self], path: _modelfile.Path, program: _modelfile.Path | None = None) -> _Self:
         """Returns an estimator with the model of save, "jubatus learn" or "jubatus model export"."""
         estimator = cls(program=program)
         config = estimator._open(path)
@@ -142,7 +143,7 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
         for name in _LEARNED:
             self.__dict__.pop(name, None)
 
-    def _fitted(self, kind: Type[_Self]) -> _Self:
+    def _fitted(self, kind: type[_Self]) -> _Self:
         """Returns a view for one query, whose attributes no other thread replaces. Raises NotFittedError.
 
         kind is a class of this module, because the __del__ of a subclass may close the model.
@@ -155,11 +156,11 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
                 view.__dict__ = self.__dict__.copy()
         return view
 
-    def _note(self, client: Any) -> Dict[str, Any]:
+    def _note(self, client: Any) -> dict[str, Any]:
         """Returns what load needs besides the model."""
         return {"columns": _stored_columns.record(self._columns)}
 
-    def _with_rare_columns(self, config: Dict[str, Any], client: Any) -> Dict[str, Any]:
+    def _with_rare_columns(self, config: dict[str, Any], client: Any) -> dict[str, Any]:
         """Returns a configuration with which a server omits the zeros that this estimator does."""
         declared = _declarable(config)
         complete = False
@@ -170,7 +171,7 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
                           "callers of a server must omit these zeros, too")
         return declared or config
 
-    def _open(self, path: _modelfile.Path) -> Dict[str, Any]:
+    def _open(self, path: _modelfile.Path) -> dict[str, Any]:
         """Takes the model, columns and labels of a file, and returns its configuration."""
         with open(path, "rb") as file:
             content = file.read()
@@ -221,7 +222,7 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
         if table.ordered and all(isinstance(name, str) for name in _values.columns(X) or [None]):
             self.feature_names_in_ = _numpy.array(table.names, dtype=object)
 
-    def _model_file(self) -> Optional[_modelfile.Path]:
+    def _model_file(self) -> _modelfile.Path | None:
         """Returns config if it names a model file."""
         if isinstance(self.config, (str, os.PathLike)) and _program._is_model(os.fspath(self.config)):
             return self.config
@@ -314,7 +315,7 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
         if dated:
             self._try_config(dict(self._declared, columns={**columns, **dated}))
 
-    def _try_config(self, declared: Dict[str, Any]) -> bool:
+    def _try_config(self, declared: dict[str, Any]) -> bool:
         """Replaces the empty model by one with a configuration, and reports whether the program has accepted that."""
         model = _model.Model(self._SERVICE, declared)
         try:
@@ -346,7 +347,7 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
         self._model.copy_on_fork()  # not sooner, because a fork would wait for the whole fit
         self.is_fitted_ = True
 
-    def _train_more(self, X: Any, y: Any, sample_weight: Any, classes: Optional[Iterable[Any]] = None) -> None:
+    def _train_more(self, X: Any, y: Any, sample_weight: Any, classes: Iterable[Any] | None = None) -> None:
         with _locks.of(self), _chunks.Spool() as examples:
             if not hasattr(self, "is_fitted_"):
                 self._forget()  # what a failed call has left
@@ -367,7 +368,7 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
                     self._set_fitted()  # the caller may continue with the remaining rows
                 raise
 
-    def _ask(self, method: str, X: Any, convert: Callable[[List[Any]], Any]) -> Any:
+    def _ask(self, method: str, X: Any, convert: Callable[[list[Any]], Any]) -> Any:
         """Returns an array with the answers, given the function that returns it for the result of a call."""
         data = _first_argument(method, self._columns.data(_table(X), False, self._key))
         with self._learned_forms():
@@ -383,12 +384,12 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
         tags.input_tags.allow_nan = tags.input_tags.sparse = tags.input_tags.string = True
         return tags
 
-    def _more_tags(self) -> Dict[str, Any]:
+    def _more_tags(self) -> dict[str, Any]:
         """Returns the tags for scikit-learn before 1.6."""
         return {"allow_nan": True, "X_types": ["2darray", "sparse", "string"],
                 "_xfail_checks": {"check_sample_weights_invariance": "the order of the rows matters"}}
 
-    def __getstate__(self) -> Dict[str, Any]:
+    def __getstate__(self) -> dict[str, Any]:
         """Returns the attributes, with a saved model instead of the program."""
         with _locks.of(self):
             state = dict(self.__dict__)
@@ -398,7 +399,7 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
             state["_columns"] = copy.deepcopy(self._columns)  # partial_fit changes them
             return state
 
-    def __setstate__(self, state: Dict[str, Any]) -> None:
+    def __setstate__(self, state: dict[str, Any]) -> None:
         self.__dict__.update(state)
         if "_saved" in state:
             self._model = _model.Model(self._SERVICE, None, self.__dict__.pop("_saved"))
@@ -416,8 +417,8 @@ class JubatusClassifier(_base.ClassifierMixin, _Estimator):  # type: ignore[misc
     _SERVICE = _Classifier
     _CONFIG = {"edition": 3, "method": "adaptive", "parameter": {"probabilities": True}}
 
-    def partial_fit(self, X: Any, y: Any, classes: Optional[Iterable[Any]] = None,
-                    sample_weight: Any = None) -> "JubatusClassifier":
+    def partial_fit(self, X: Any, y: Any, classes: Iterable[Any] | None = None,
+                    sample_weight: Any = None) -> JubatusClassifier:
         """Learns the rows once. The default method shuffles them, unless shuffle is False.
 
         classes may name labels that have not occurred yet.
@@ -426,8 +427,8 @@ class JubatusClassifier(_base.ClassifierMixin, _Estimator):  # type: ignore[misc
         return self
 
     @classmethod
-    def load(cls, path: _modelfile.Path, program: Optional[_modelfile.Path] = None,
-             label_type: Optional[type] = None) -> "JubatusClassifier":
+    def load(cls, path: _modelfile.Path, program: _modelfile.Path | None = None,
+             label_type: type | None = None) -> JubatusClassifier:
         """Returns a classifier with the model of save, "jubatus learn" or "jubatus model export".
 
         label_type is the type of the classes: str, int, float or bool. The default is the one that save has recorded,
@@ -443,7 +444,7 @@ class JubatusClassifier(_base.ClassifierMixin, _Estimator):  # type: ignore[misc
         return estimator
 
     def _targets(self, y: Any) -> Iterable[Any]:
-        shared: Dict[Optional[str], Optional[str]] = {}  # a text for each row would need much memory
+        shared: dict[str | None, str | None] = {}  # a text for each row would need much memory
         labels = [shared.setdefault(label, label) for label in map(_label, y)]
         if None in shared:
             raise ValueError("Unknown label type: labels are texts or integers, not %r" % y[labels.index(None)])
@@ -471,7 +472,7 @@ class JubatusClassifier(_base.ClassifierMixin, _Estimator):  # type: ignore[misc
         label = str(_label(value))
         return str(self.__dict__.get("_spellings", {}).get(label, label))
 
-    def _note(self, client: Any) -> Dict[str, Any]:
+    def _note(self, client: Any) -> dict[str, Any]:
         unseen = set(map(self._spell, self.classes_)) - set(client.get_labels())
         return dict(super()._note(client), label_type=_labels.type_name(self.classes_), unseen_labels=sorted(unseen))
 
@@ -485,7 +486,7 @@ class JubatusClassifier(_base.ClassifierMixin, _Estimator):  # type: ignore[misc
             classes = labels
         self._set_classes(classes, labels)
 
-    def _set_classes(self, classes: List[Any], labels: List[str]) -> None:
+    def _set_classes(self, classes: list[Any], labels: list[str]) -> None:
         self._spellings = {str(_label(each)): label for each, label in zip(classes, labels)}
         exact = _numpy.array(classes).tolist() == classes  # numpy turns a mix of large integers into floats
         self.classes_ = _numpy.array(sorted(classes), dtype=None if exact else object)
@@ -497,8 +498,8 @@ class JubatusClassifier(_base.ClassifierMixin, _Estimator):  # type: ignore[misc
     def _probabilities(self, X: Any) -> Any:
         names = [self._spell(label).encode("utf-8", "surrogateescape") for label in self.classes_]
 
-        def matrix(answers: List[Any]) -> Any:
-            by_label: List[Dict[bytes, float]] = [dict(answer) for answer in answers]
+        def matrix(answers: list[Any]) -> Any:
+            by_label: list[dict[bytes, float]] = [dict(answer) for answer in answers]
             rows = [[each.get(name, -_numpy.inf) for name in names] for each in by_label]
             return _numpy.array(rows).reshape(len(answers), len(names))
 
@@ -526,7 +527,7 @@ class JubatusRegressor(_base.RegressorMixin, _Estimator):  # type: ignore[misc]
     _SERVICE = _Regression
     _CONFIG = {"edition": 3, "method": "adaptive"}
 
-    def partial_fit(self, X: Any, y: Any, sample_weight: Any = None) -> "JubatusRegressor":
+    def partial_fit(self, X: Any, y: Any, sample_weight: Any = None) -> JubatusRegressor:
         """Learns the rows once. The default method shuffles them, unless shuffle is False."""
         self._train_more(X, y, sample_weight)
         return self

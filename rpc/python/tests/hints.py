@@ -3,7 +3,7 @@
 import dataclasses
 import decimal
 import pathlib
-from typing import Dict, NamedTuple
+from typing import NamedTuple
 
 import jubatus
 
@@ -17,7 +17,7 @@ class Point(NamedTuple):
     x: float
 
 
-def calls(by_position: Dict[int, float]) -> None:
+def calls(by_position: dict[int, float]) -> None:
     jubatus.local(pathlib.Path("iris.jubatus"), program=pathlib.Path("jubatus"))
     server = jubatus.connect(["a:9197", "b:9197"], tls=pathlib.Path("jubatus-tls"))
     server.classifier.train([(1, {"n": 1}), ("a", Order(1))])

@@ -8,12 +8,13 @@ import itertools
 import random
 import re
 import tempfile
-from typing import Any, Callable, Deque, Iterable, Iterator, List, Optional, Sequence, Tuple
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from typing import Any
 
 from ..errors import RPCError
-from ..msgpack import _Packed, _array_header
+from ..msgpack import _array_header, _Packed
 
-Limit = Tuple[int, int]  # rows and bytes
+Limit = tuple[int, int]  # rows and bytes
 
 CHUNK: Limit = 1000, 1 << 20
 # An update of this size is checked before any of it is sent. A model that shuffles a call gets it as one.
@@ -31,10 +32,10 @@ _COUNTED = re.compile(rb' \[learned (\d+)\]("?)\Z')
 Begin = Callable[[_Packed, int], Callable[[], Any]]
 
 
-def take(rows: Iterator[bytes], limit: Limit) -> Tuple[List[bytes], bool]:
+def take(rows: Iterator[bytes], limit: Limit) -> tuple[list[bytes], bool]:
     """Returns the next rows up to a limit, and whether they have reached it."""
     most, room = limit
-    taken: List[bytes] = []
+    taken: list[bytes] = []
     for row in itertools.islice(rows, most):
         taken.append(row)
         room -= len(row)
@@ -43,12 +44,12 @@ def take(rows: Iterator[bytes], limit: Limit) -> Tuple[List[bytes], bool]:
     return taken, room <= 0 or len(taken) == most
 
 
-def packed(rows: List[bytes]) -> _Packed:
+def packed(rows: list[bytes]) -> _Packed:
     """Returns the list with some encoded rows."""
     return _Packed([_array_header(len(rows)), *rows])
 
 
-def sole_chunk(rows: Iterator[bytes]) -> Tuple[Optional[List[bytes]], Iterator[bytes]]:
+def sole_chunk(rows: Iterator[bytes]) -> tuple[list[bytes] | None, Iterator[bytes]]:
     """Returns the rows if they are one chunk, and otherwise None. The second result yields all rows."""
     first, more = take(rows, CHUNK)
     following = list(itertools.islice(rows, 1)) if more else []
@@ -62,7 +63,7 @@ class Spool:
         self._file = tempfile.SpooledTemporaryFile(_IN_MEMORY)
         self._offsets = array.array("Q", [0])
 
-    def __enter__(self) -> "Spool":
+    def __enter__(self) -> Spool:
         return self
 
     def __exit__(self, *_: Any) -> None:
@@ -79,7 +80,7 @@ class Spool:
             self._file.write(b"".join(part))
             self._offsets.extend(itertools.accumulate(map(len, part), initial=self._offsets.pop()))
 
-    def indexes(self) -> "array.array[int]":
+    def indexes(self) -> array.array[int]:
         """Returns the indexes of all rows, for shuffling."""
         return array.array("L", range(len(self)))
 
@@ -107,10 +108,10 @@ def _shuffled(rows: Iterator[bytes]) -> Iterator[bytes]:
             more = len(spool) == _SHUFFLED
 
 
-def answers(begin: Begin, rows: Iterator[bytes], convert: Callable[[Any], Any]) -> List[Any]:
+def answers(begin: Begin, rows: Iterator[bytes], convert: Callable[[Any], Any]) -> list[Any]:
     """Sends the rows of a query in chunks, and returns the converted result of each."""
-    results: List[Any] = []
-    pending: Deque[Callable[[], Any]] = collections.deque()
+    results: list[Any] = []
+    pending: collections.deque[Callable[[], Any]] = collections.deque()
     try:
         for chunk in split(rows):
             pending.append(begin(packed(chunk), 1))
@@ -126,7 +127,7 @@ def answers(begin: Begin, rows: Iterator[bytes], convert: Callable[[Any], Any]) 
     return results
 
 
-def split(rows: Iterator[bytes]) -> Iterator[List[bytes]]:
+def split(rows: Iterator[bytes]) -> Iterator[list[bytes]]:
     """Yields rows in chunks. No rows are one chunk."""
     chunk, more = take(rows, CHUNK)
     yield chunk
@@ -145,19 +146,19 @@ class Update:
 
     def __init__(self, begin: Begin, in_order: bool = True) -> None:
         self._begin = begin
-        self._pending: Optional[Callable[[], Any]] = None
-        self._results: List[Any] = []
+        self._pending: Callable[[], Any] | None = None
+        self._results: list[Any] = []
         self._learned = 0  # rows whose calls have succeeded
         self._uncertain = 0  # rows after them that may have been learned
         self._in_order = in_order  # whether the rows have the order of the caller's table
         self._noted = True  # whether the text of an error says how many rows were learned
 
-    def send_table(self, rows: Iterator[bytes], shuffles: Callable[[], bool]) -> List[Any]:
+    def send_table(self, rows: Iterator[bytes], shuffles: Callable[[], bool]) -> list[Any]:
         """Like send, for chunks that a model learns as it would learn one call with all rows.
 
         shuffles reports whether the model learns a call in random order.
         """
-        def chunks() -> Iterator[List[bytes]]:
+        def chunks() -> Iterator[list[bytes]]:
             self._noted = False  # the error of a single call keeps the server's text
             only, table = sole_chunk(rows)
             if only is not None:
@@ -177,7 +178,7 @@ class Update:
 
         return self.send(chunks())
 
-    def send(self, chunks: Iterable[List[bytes]]) -> List[Any]:
+    def send(self, chunks: Iterable[list[bytes]]) -> list[Any]:
         """Returns the result of each chunk. One of more than the usual size has more time."""
         try:
             self._send(chunks)
@@ -191,7 +192,7 @@ class Update:
             raise
         return self._results
 
-    def _send(self, chunks: Iterable[List[bytes]]) -> None:
+    def _send(self, chunks: Iterable[list[bytes]]) -> None:
         try:
             for chunk in chunks:
                 self._finish()

@@ -3,7 +3,7 @@
 import datetime
 import functools
 from collections import abc
-from typing import Any, NamedTuple, Optional, Tuple
+from typing import Any, NamedTuple
 
 from . import _nested, _values
 
@@ -20,8 +20,8 @@ class Change(NamedTuple):
     """How the two forms of a value differ. The tuples have the names of its members, or the text of a time."""
 
     kind: str
-    present: Tuple[str, ...] = ()
-    earlier: Tuple[str, ...] = ()
+    present: tuple[str, ...] = ()
+    earlier: tuple[str, ...] = ()
 
 
 @functools.lru_cache(maxsize=256)
@@ -32,7 +32,7 @@ def may_change(kind: type) -> bool:
     return kind is not tuple and issubclass(kind, (tuple, abc.Mapping, datetime.datetime, datetime.time))
 
 
-def change(value: Any, present: Any) -> Optional[Change]:
+def change(value: Any, present: Any) -> Change | None:
     """Returns None if a value has only one form, apart from its members. present is the result of plain or element."""
     if isinstance(value, _nested.Map):
         if isinstance(value.source, list):

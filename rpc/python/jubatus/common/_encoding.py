@@ -6,7 +6,8 @@ import itertools
 import math
 import struct
 from collections import abc
-from typing import Any, Callable, Dict, Iterable, Iterator, List, Optional, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from typing import Any
 
 from ..msgpack import _array_header, _raw_header, packb
 from . import _earlier, _forms, _values, _vectors
@@ -25,7 +26,7 @@ _NONE: type = type(None)
 _NUMBERS = {float, int, bool, _NONE}
 _PLAIN = _NUMBERS | {str}
 
-_pair_starts: Dict[str, bytes] = {}  # results of _pair_start
+_pair_starts: dict[str, bytes] = {}  # results of _pair_start
 
 
 def _pair_start(key: Any) -> bytes:
@@ -96,7 +97,7 @@ def _text(value: str) -> bytes:
     return _raw_header(len(text)) + text
 
 
-def _text_pairs(start: bytes, values: List[str]) -> List[bytes]:
+def _text_pairs(start: bytes, values: list[str]) -> list[bytes]:
     """Returns a pair for each text, given the result of _pair_start."""
     texts = [value.encode("utf-8", "surrogateescape") for value in values]
     return [start + (_RAW_HEADERS[len(text)] if len(text) < _SHORT else _raw_header(len(text))) + text
@@ -113,9 +114,9 @@ def datum(row: Any) -> bytes:
         if named is None:
             return packb(Datum._to_send(row))
         row = named
-    texts: List[bytes] = []
-    numbers: List[bytes] = []
-    binaries: List[bytes] = []
+    texts: list[bytes] = []
+    numbers: list[bytes] = []
+    binaries: list[bytes] = []
     further = 0  # pairs beyond len(numbers), in which a whole vector is one element
     for key, value in row.items():
         kind = type(value)
@@ -147,8 +148,8 @@ def datum(row: Any) -> bytes:
 
 def columns(names: Sequence[Any], table: Sequence[Column]) -> Iterator[bytes]:
     """Returns the data in the rows of at least one column."""
-    texts: List[List[bytes]] = []
-    numbers: List[_Column] = []
+    texts: list[list[bytes]] = []
+    numbers: list[_Column] = []
     for name, values in zip(names, table):
         if isinstance(values, Coded):
             distinct = _text_pairs(_pair_start(name), values.texts) + [b""]
@@ -175,7 +176,7 @@ def _row_by_row(names: Sequence[Any], table: Sequence[Column]) -> Iterator[bytes
 class _Column:
     """The values of a key in some rows."""
 
-    def __init__(self, key: Any, values: List[Any]) -> None:
+    def __init__(self, key: Any, values: list[Any]) -> None:
         self.start = _pair_start(key)
         self.values = values
         self.kinds = set(map(type, values))
@@ -186,7 +187,7 @@ class _Column:
             self.values = [value if type(value) in _PLAIN else simplify(value) for value in values]
             self.kinds = set(map(type, self.values))
 
-    def texts(self) -> Optional[List[bytes]]:
+    def texts(self) -> list[bytes] | None:
         """Returns the pairs, which are empty for missing values, or None unless all other values are texts."""
         if not self.kinds <= _PLAIN:
             return None
@@ -199,7 +200,7 @@ class _Column:
             pairs[value] = b""
         return list(map(pairs.__getitem__, self.values))
 
-    def numbers(self) -> List[bytes]:
+    def numbers(self) -> list[bytes]:
         """Returns the pairs of a column of numbers, which are empty for missing values."""
         return [b"" if value is None or value != value
                 else self.start + _double(_FLOAT64, value) if -_EXACT < value < _EXACT
@@ -225,20 +226,20 @@ def _learned_form(key: str, value: Any) -> Any:
     return _earlier.form(value) if change and _forms.wants_earlier(key, change) else present
 
 
-def _number_lists(numbers: List[_Column], count: int) -> Iterable[bytes]:
+def _number_lists(numbers: list[_Column], count: int) -> Iterable[bytes]:
     """Returns the list of pairs for each of count rows, given the columns of numbers."""
     if not all(column.has_only_floats() for column in numbers):
         return _lists([column.numbers() for column in numbers], count)
     header = _array_header(len(numbers))
     layout = ">%ds" % len(header)
-    fields: List[Iterable[Any]] = [itertools.repeat(header, count)]
+    fields: list[Iterable[Any]] = [itertools.repeat(header, count)]
     for column in numbers:
         layout += "%dsd" % (len(column.start) + 1)
         fields += itertools.repeat(column.start + bytes([_FLOAT64])), column.values
     return itertools.starmap(struct.Struct(layout).pack, zip(*fields))
 
 
-def _lists(pairs: List[List[bytes]], count: int) -> Iterable[bytes]:
+def _lists(pairs: list[list[bytes]], count: int) -> Iterable[bytes]:
     """Returns the list of pairs for each of count rows, given those of each column."""
     if all(map(all, pairs)):
         return map(b"".join, zip(itertools.repeat(_array_header(len(pairs)), count), *pairs))

@@ -3,7 +3,8 @@
 import collections
 import functools
 import re
-from typing import Any, Dict, Iterable, NamedTuple, Optional, Sequence
+from collections.abc import Iterable, Sequence
+from typing import Any, NamedTuple
 
 from . import _earlier, _nested
 
@@ -30,18 +31,18 @@ class Evidence:
     def __init__(self, columns: Sequence[Any]) -> None:
         """columns is the unconverted result of get_columns."""
         self._complete = len(columns) < _MAX_COLUMNS - 1  # some models use one to count all data
-        self._scalars: Dict[str, int] = {}
-        self._arrays: Dict[str, int] = {}  # those with a column for each element
-        self._whole_arrays: Dict[str, int] = {}  # those with one column, which includes nested arrays
-        self._members: Dict[str, Dict[str, int]] = collections.defaultdict(dict)
-        self._texts: Dict[str, _Texts] = {}
+        self._scalars: dict[str, int] = {}
+        self._arrays: dict[str, int] = {}  # those with a column for each element
+        self._whole_arrays: dict[str, int] = {}  # those with one column, which includes nested arrays
+        self._members: dict[str, dict[str, int]] = collections.defaultdict(dict)
+        self._texts: dict[str, _Texts] = {}
 
         for key, kind, declared, count, _, _, _, frequent, *_ in columns:
             if count:
                 self._add(_decode(key), _decode(kind), declared, count, frequent)
         self._entries = {key: sum(members.values()) for key, members in self._members.items()}
 
-    def counts(self, key: str, change: _earlier.Change) -> Optional[Counts]:
+    def counts(self, key: str, change: _earlier.Change) -> Counts | None:
         """Returns the counts for a value, or None if the columns do not show them."""
         if change.kind == _earlier.TIME:
             texts = self._texts.get(without_indexes(key))
@@ -104,9 +105,9 @@ class _Texts:
     def __init__(self, data: int, frequent: Sequence[Any]) -> None:
         self._frequent = {_decode(text): count for text, count in frequent}
         self._complete = sum(self._frequent.values()) >= data
-        self._all_times: Optional[Counts] = None
+        self._all_times: Counts | None = None
 
-    def counts(self, time: _earlier.Change) -> Optional[Counts]:
+    def counts(self, time: _earlier.Change) -> Counts | None:
         same_time = Counts(_most(self._frequent, time.present), _most(self._frequent, time.earlier))
         if any(same_time):
             return same_time
@@ -122,7 +123,7 @@ def _is_full_time(text: str) -> bool:
     return _RESPELLED_TIME.match(text) is not None and _nested.short_time(text) != text
 
 
-def _most(counts: Dict[str, int], names: Iterable[str]) -> int:
+def _most(counts: dict[str, int], names: Iterable[str]) -> int:
     return max([counts.get(name, 0) for name in names], default=0)
 
 

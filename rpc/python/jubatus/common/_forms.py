@@ -6,7 +6,7 @@ import re
 import time
 import warnings
 import weakref
-from typing import Any, Dict, Optional, Tuple
+from typing import Any
 
 from . import _earlier
 from ._evidence import Evidence, without_indexes
@@ -26,7 +26,7 @@ class Unavailable(Exception):
 class Call:
     """Within its with statement, data are converted for the model of a client. None stands for a new model."""
 
-    _cache: Optional["_Cache"] = None  # set by the first value that has two forms
+    _cache: _Cache | None = None  # set by the first value that has two forms
 
     def __init__(self, client: Any, present: bool = False) -> None:
         self._client = client
@@ -64,10 +64,10 @@ class _Cache:
     def __init__(self, name: str) -> None:
         self.name = name
         self._expiry = -math.inf
-        self._evidence: Optional[Evidence] = None
+        self._evidence: Evidence | None = None
         self._lacks_columns = False  # whether the model records none, as in edition 1
-        self._choices: Dict[Tuple[str, _earlier.Change], bool] = {}  # those that follow from the evidence
-        self._spellings: Dict[str, bool] = {}  # the latest choice for each column of times
+        self._choices: dict[tuple[str, _earlier.Change], bool] = {}  # those that follow from the evidence
+        self._spellings: dict[str, bool] = {}  # the latest choice for each column of times
 
     def refresh(self, client: Any) -> None:
         """Fetches the columns if they have expired."""
@@ -138,4 +138,4 @@ def _warn(key: str, reason: str) -> None:
 _call = contextvars.ContextVar("call", default=Call(None))
 
 # The caches are not attributes of the clients, because those are pickled.
-_caches: "weakref.WeakKeyDictionary[Any, _Cache]" = weakref.WeakKeyDictionary()
+_caches: weakref.WeakKeyDictionary[Any, _Cache] = weakref.WeakKeyDictionary()

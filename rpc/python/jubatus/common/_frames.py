@@ -1,6 +1,7 @@
 """Reads the tables of pandas, Polars, Arrow and numpy by columns, without importing these packages."""
 
-from typing import Any, Iterator, List, Optional, Sequence, Union
+from collections.abc import Iterator, Sequence
+from typing import Any, Union
 
 from . import _nested, _values
 
@@ -12,29 +13,29 @@ _FIRST_ROWS = 16
 class Coded:
     """A column of texts, stored as the distinct ones and an index for each row. The index -1 is a missing value."""
 
-    def __init__(self, texts: List[str], codes: List[int]) -> None:
+    def __init__(self, texts: list[str], codes: list[int]) -> None:
         self.texts = texts
         self.codes = codes
 
     def __len__(self) -> int:
         return len(self.codes)
 
-    def __iter__(self) -> Iterator[Optional[str]]:
+    def __iter__(self) -> Iterator[str | None]:
         return map([*self.texts, None].__getitem__, self.codes)
 
 
-Column = Union[List[Any], Coded]
+Column = Union[list[Any], Coded]
 
 
 class Frame:
     """A table whose columns are stored separately, or a dense matrix."""
 
-    def __init__(self, table: Any, names: List[Any]) -> None:
+    def __init__(self, table: Any, names: list[Any]) -> None:
         self._table = table
         self.names = names
 
     @classmethod
-    def of(cls, table: Any) -> Optional["Frame"]:
+    def of(cls, table: Any) -> Frame | None:
         """Returns None if the table must be read by rows."""
         names = _values.distinct_columns(table)
         if names is not None:
@@ -84,7 +85,7 @@ def _of_pandas(column: Any) -> Column:
     return Coded(texts.to_numpy(dtype=object).tolist(), codes.tolist())
 
 
-def _of_numpy(array: Any) -> List[Any]:
+def _of_numpy(array: Any) -> list[Any]:
     """Returns the elements of a vector, or the rows of a matrix. tolist would turn times into integers."""
     if array.dtype.kind in "biufUO":
         return list(array.tolist())

@@ -1,6 +1,7 @@
 """The type hints of arguments. Protocols stand for the classes of packages that need not be installed."""
 
-from typing import Any, ClassVar, Dict, Iterable, Mapping, Protocol, SupportsFloat, SupportsIndex, Union
+from collections.abc import Iterable, Mapping
+from typing import Any, ClassVar, Protocol, SupportsFloat, SupportsIndex, Union
 
 from .datum import DatumLike
 
@@ -35,7 +36,7 @@ class _PydanticModel(Protocol):
 
 
 class _Dataclass(Protocol):
-    __dataclass_fields__: ClassVar[Dict[str, Any]]
+    __dataclass_fields__: ClassVar[dict[str, Any]]
 
 
 Name = Union[str, SupportsIndex]  # a label, an id or a key

@@ -5,7 +5,8 @@ import dataclasses
 import datetime
 import re
 import warnings
-from typing import Any, Callable, Dict, List, Mapping, Optional, Union
+from collections.abc import Callable, Mapping
+from typing import Any, Union
 
 _VECTOR_FIELDS = {"type", "size", "indices", "values"}
 _MAX_FILLED_VECTOR = 4096  # a sparse vector up to this size gets its zeros, as in the reader of Parquet
@@ -13,17 +14,17 @@ _MAX_FILLED_VECTOR = 4096  # a sparse vector up to this size gets its zeros, as 
 _FRACTION = re.compile(r"(\.\d{1,6})\d*")
 _MIDNIGHT = re.compile(r"T00:00:00$")
 
-Vector = Union[List[float], Dict[int, float]]
+Vector = Union[list[float], dict[int, float]]
 
 
-class Map(Dict[str, Any]):
+class Map(dict[str, Any]):
     """A map from a table. source is the list of pairs or the dictionary that the table's library has returned."""
 
     __slots__ = ("source",)
     source: Any
 
 
-def spark_fields(value: Any) -> Optional[List[str]]:
+def spark_fields(value: Any) -> list[str] | None:
     """Returns the names in a Row of Spark, or None for anything else."""
     return getattr(value, "__fields__", None) if isinstance(value, tuple) else None
 
@@ -39,7 +40,7 @@ def struct(value: Any) -> Any:
     return value.model_dump() if hasattr(kind, "model_dump") else None  # a RootModel can also be a list or a scalar
 
 
-def vector(value: Any) -> Optional[Vector]:
+def vector(value: Any) -> Vector | None:
     """Returns the elements of a vector of Spark ML, and None for anything else."""
     if not hasattr(type(value), "toArray"):
         return None
@@ -48,7 +49,7 @@ def vector(value: Any) -> Optional[Vector]:
     return list(value.toArray().tolist())
 
 
-def stored_vector(fields: Mapping[Any, Any]) -> Optional[Vector]:
+def stored_vector(fields: Mapping[Any, Any]) -> Vector | None:
     """Is like vector for the struct in which Spark stores one."""
     if fields.keys() != _VECTOR_FIELDS or not _is_array(fields["values"]):
         return None
@@ -71,7 +72,7 @@ def _sparse(size: int, indices: Any, values: Any) -> Vector:
     return stored if size > _MAX_FILLED_VECTOR else [stored.get(index, 0.0) for index in range(size)]
 
 
-def cells(column: Any) -> List[Any]:
+def cells(column: Any) -> list[Any]:
     """Returns the values in a column of Arrow, Polars or pandas, with dictionaries for its maps."""
     if hasattr(column, "to_pylist"):
         values, kind = column.to_pylist(), str(column.type)

@@ -1,7 +1,7 @@
 """Converts long lists of results, one member at a time for all elements."""
 
 import itertools
-from typing import Any, List, Optional
+from typing import Any
 
 from .types import Struct, TFloat, TList, TString, TUserDef
 
@@ -15,12 +15,12 @@ def convert(kind: Any, result: Any) -> Any:
     return None if kind is None else kind.from_msgpack(result)
 
 
-def _each(kind: Any, values: List[Any]) -> List[Any]:
+def _each(kind: Any, values: list[Any]) -> list[Any]:
     converted = _at_once(kind, values) if len(values) > _FEW else None
     return list(map(kind.from_msgpack, values)) if converted is None else converted
 
 
-def _at_once(kind: Any, values: List[Any]) -> Optional[List[Any]]:
+def _at_once(kind: Any, values: list[Any]) -> list[Any] | None:
     """Returns None if each value must be checked and converted alone."""
     found = set(map(type, values))
     if type(kind) is TFloat and found == {float}:

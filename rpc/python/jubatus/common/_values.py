@@ -5,8 +5,9 @@ import decimal
 import re
 import uuid
 from collections import abc
+from collections.abc import Iterable, Mapping
 from numbers import Integral, Real
-from typing import Any, Iterable, List, Mapping, Optional, Union
+from typing import Any
 
 from . import _nested
 
@@ -66,7 +67,7 @@ def element(value: Any) -> Any:
     return _nested.short_time(simple) if is_time else simple
 
 
-def number(value: Any) -> Union[float, int]:
+def number(value: Any) -> float | int:
     """Returns a number as a float, unless it is a long integer of up to 64 bits, which may be an id."""
     x = float(value)
     if -1e15 < x < 1e15:
@@ -75,7 +76,7 @@ def number(value: Any) -> Union[float, int]:
     return int(value) if exact and -2 ** 63 <= int(value) < 2 ** 64 else x
 
 
-def _range(value: Any) -> Optional[str]:
+def _range(value: Any) -> str | None:
     """Returns the text for an interval or a period of pandas, and otherwise None."""
     if type(value).__name__ not in ("Interval", "Period"):
         return None
@@ -83,7 +84,7 @@ def _range(value: Any) -> Optional[str]:
     return re.sub(r"\.0(?=[,)\]])", "", str(value))
 
 
-def name(value: Any) -> Optional[str]:
+def name(value: Any) -> str | None:
     """Returns the text for a label, an id or a key, or None if the value is neither text nor an integer."""
     if type(value).__name__ in ("bool", "bool_"):
         return str(bool(value))
@@ -96,7 +97,7 @@ def name(value: Any) -> Optional[str]:
     return _range(value)
 
 
-def row(value: Any) -> Optional[Mapping[Any, Any]]:
+def row(value: Any) -> Mapping[Any, Any] | None:
     """Returns the values of a row of a table by their names, or None if it is no row."""
     if isinstance(value, abc.Mapping):
         return value
@@ -122,7 +123,7 @@ def _fields(value: Any) -> Any:
     return getattr(getattr(value, "dtype", None), "names", None)
 
 
-def columns(table: Any) -> Optional[List[Any]]:
+def columns(table: Any) -> list[Any] | None:
     """Returns the names of the columns of a frame or a structured array, or None for anything else."""
     if hasattr(table, "itertuples") or hasattr(table, "iter_rows") and hasattr(table, "columns"):  # pandas, Polars
         return list(table.columns)
@@ -131,7 +132,7 @@ def columns(table: Any) -> Optional[List[Any]]:
     return list(_fields(table)) if _fields(table) else None
 
 
-def distinct_columns(table: Any) -> Optional[List[Any]]:
+def distinct_columns(table: Any) -> list[Any] | None:
     """Like columns, but raises ValueError if two have the same name."""
     names = columns(table)
     if names is not None and len({name(each) or each for each in names}) < len(names):

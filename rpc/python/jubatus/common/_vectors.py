@@ -3,7 +3,7 @@
 import functools
 import math
 import struct
-from typing import Any, List, Optional
+from typing import Any
 
 from ..msgpack import packb
 
@@ -18,7 +18,7 @@ def is_array(value: Any) -> bool:
     return type(value).__name__ in ("ndarray", "memmap") and value.ndim == 1 and value.dtype.kind in "biuf"
 
 
-def floats(value: Any) -> Optional[List[float]]:
+def floats(value: Any) -> list[float] | None:
     """Returns the elements of a vector, or None unless each of them is sent as a float."""
     if is_array(value):
         value = value.tolist()
@@ -29,7 +29,7 @@ def floats(value: Any) -> Optional[List[float]]:
     if not all(map(_is_number, kinds)):
         return None
 
-    numbers: List[float] = list(value if kinds == {float} else map(float, value))
+    numbers: list[float] = list(value if kinds == {float} else map(float, value))
     has_long_integers = int in kinds and max(map(math.fabs, numbers)) >= _EXACT
     return None if has_long_integers or math.isnan(sum(numbers)) else numbers
 
@@ -43,18 +43,18 @@ def _is_number(kind: type) -> bool:
 class Layout:
     """What all vectors with one key and size have in common. Without a key, the indexes are the names."""
 
-    def __init__(self, key: Optional[str], size: int) -> None:
+    def __init__(self, key: str | None, size: int) -> None:
         self.names = [str(i) if key is None else "%s[%d]" % (key, i) for i in range(size)]
-        self._starts: List[bytes] = []  # what precedes the eight bytes of the number in each pair
-        self._format: Optional[struct.Struct] = None
+        self._starts: list[bytes] = []  # what precedes the eight bytes of the number in each pair
+        self._format: struct.Struct | None = None
 
-    def encode(self, numbers: List[float]) -> bytes:
+    def encode(self, numbers: list[float]) -> bytes:
         """Returns the pairs of a vector, one after the other."""
         if self._format is None:
             self._starts = [b"\x92" + packb(name) + b"\xcb" for name in self.names]
             self._format = struct.Struct(">" + "".join(["%dsd" % len(start) for start in self._starts]))
 
-        fields: List[Any] = [None] * (2 * len(numbers))
+        fields: list[Any] = [None] * (2 * len(numbers))
         fields[::2] = self._starts
         fields[1::2] = numbers
         return self._format.pack(*fields)
@@ -63,7 +63,7 @@ class Layout:
 _cached_layout = functools.lru_cache(maxsize=32)(Layout)
 
 
-def layout(key: Optional[str], size: int) -> Layout:
+def layout(key: str | None, size: int) -> Layout:
     """Returns a layout, which is reused unless it is large."""
     if size > _MAX_CACHED_SIZE or len(key or "") > _MAX_CACHED_KEY:
         return Layout(key, size)
