@@ -140,7 +140,7 @@ func TestErrors(t *testing.T) {
 		{"x.vw", "1 a:2", `line 1: there is no | in "1 a:2"`},
 		{"x.vw", "1 |a:b c", `line 1: the scale of the namespace "a" is not a number: "b"`},
 		{"x.csv.gz", "\x1f\x8bx", "decompress: unexpected EOF"},
-		{"x.csv.gz", zipped("a,b\n1,2\n")[:20], "line 3: unexpected EOF"},
+		{"x.csv.gz", withoutTrailer(zipped("a,b\n1,2\n")), "line 3: unexpected EOF"},
 	} {
 		if _, err := datasettest.Render(strings.NewReader(test.text), dataset.Options{Name: test.name}); err == nil || err.Error() != test.want {
 			t.Errorf("%s, %.20q: %v, want %s", test.name, test.text, err, test.want)
@@ -219,3 +219,6 @@ func BenchmarkRead(b *testing.B) {
 		})
 	}
 }
+
+// withoutTrailer cuts the checksum and the length off the end of a gzip file.
+func withoutTrailer(file string) string { return file[:len(file)-8] }
