@@ -110,7 +110,7 @@ class Columns:
         if not table.count:
             return iter(())
         positions = self._match(table)
-        if table.names is not None:
+        if table.names is not None and not positions:
             lacking = self.usual - set(table.names)
             if lacking and set(table.names) - self.usual:
                 warnings.warn("X lacks keys that all learned rows had, and has others. It lacks " + _some(lacking))
