@@ -160,9 +160,20 @@ func (s *dateScanner) fraction() time.Duration {
 	return time.Duration(f.Value) * time.Second / time.Duration(powersOfTen[f.Digits])
 }
 
-// offset consumes one from UTC, if there is one. Abbreviations such as CST are not read, because they have several meanings.
+// abbreviations are the offsets of zones whose names have one usual meaning. CST, IST and BST have several.
+var abbreviations = map[string]string{
+	"PST": "-08:00", "PDT": "-07:00", "MST": "-07:00", "MDT": "-06:00", "EST": "-05:00", "EDT": "-04:00",
+	"CET": "+01:00", "CEST": "+02:00", "EET": "+02:00", "EEST": "+03:00", "JST": "+09:00", "KST": "+09:00",
+	"AEST": "+10:00", "AEDT": "+11:00",
+}
+
+// offset consumes one from UTC, if there is one.
 func (s *dateScanner) offset(d *WrittenDate) bool {
 	s.skip(" ")
+	if d.offset = abbreviations[strings.ToUpper(s.rest)]; d.offset != "" {
+		s.rest = ""
+		return true
+	}
 	if s.take("Z", "UTC", "GMT") != "" {
 		d.offset = "Z"
 	}

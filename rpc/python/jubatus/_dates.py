@@ -25,7 +25,7 @@ _WEEKDAY = r"(?:mon|tue|wed|thu|fri|sat|sun)[a-z]*"
 _FIELD = r"(\d{1,4}(?!\d)|[a-z]{3,9})([-/.年月년월]|st|nd|rd|th|)[, ]*"
 _HALF = r"[ \xa0\u202f]*[ap](?:m|\.m\.)"
 _CLOCK = rf"\d\d?(?:(?:[:.][0-5]?\d){{1,2}}(?:[.,]\d+)?(?:{_HALF})?|{_HALF}|時(?:\d+分(?:\d+秒)?)?)"
-_OFFSET = r" *(?:z|utc|gmt)?(?:[-+]\d\d?(?::?\d\d)?)?"
+_OFFSET = r" *(?:[pme][sd]t|[ce]es?t|[jk]st|ae[sd]t|(?:z|utc|gmt)?(?:[-+]\d\d?(?::?\d\d)?)?)"
 _DATE = re.compile(rf"(?:{_WEEKDAY}[., ]*)?{_FIELD}{_FIELD}(\d{{1,4}})(?!\d)([日일]?)"
                    rf"(?: *[(（](?:{_WEEKDAY}|[月火水木金土日])[)）])?[., ]*(?:(?:t|at |- |:)?{_CLOCK}{_OFFSET})?", re.ASCII)
 _ISO = re.compile(r"\d{4}-\d\d-\d\d(?:[t ](?:[01]?\d|2[0-3]):\d\d[-+:.,\dz utc]*)?", re.ASCII)

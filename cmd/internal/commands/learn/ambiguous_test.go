@@ -36,6 +36,8 @@ func TestAmbiguousInputIsRefused(t *testing.T) {
 			}
 			return fmt.Sprint(day.Format("02/01/2006"), ",", i%2)
 		}),
+		"central.csv":   table("at,y", func(i int) string { return fmt.Sprintf("2023-01-%02d 10:00:00 CST,%d", 1+i%28, i%2) }),
+		"pacific.csv":   table("at,y", func(i int) string { return fmt.Sprintf("2023-01-%02d 10:00:00 PST,%d", 1+i%28, i%2) }),
 		"regions.csv":   labeled("EMEA", "APAC", `"NA"`),
 		"answers.csv":   labeled("yes", "no", "NA"),
 		"thousands.csv": table("z;y", func(i int) string { return fmt.Sprint([]string{"252", "1.006"}[i%2], ";", i%3) }),
@@ -62,6 +64,8 @@ func TestAmbiguousInputIsRefused(t *testing.T) {
 		{"learn unproven.csv -l load", "--text at", "--text at"},
 		{"learn swapped.csv -l y", `"at" has texts such as "13/01/2023"`, "--text at"},
 		{"learn plain.csv -l y --from plain.jubatus --time z", `--time cannot apply to the column "z"`, "--time="},
+		{"learn central.csv -l y", `the zone of "2023-01-01 10:00:00 CST" in the column "at"`, "--text at"},
+		{"learn pacific.csv -l y", "", ""},
 		{"learn regions.csv -l y", `NA in the column "y"`, "--missing="},
 		{"learn regions.csv -l y", "--missing NA", "--missing NA"},
 		{"learn answers.csv -l y", "", ""},
