@@ -123,6 +123,7 @@ func (a *answerer) Add(row dataset.Row, object []byte) (example bool, err error)
 	var x examples.Example
 	if a.model.Type != "recommender" {
 		x = a.rows.Convert(row)
+		x.Err = cmp.Or(x.Err, a.rows.CheckNames(row))
 	} else if x.Label = ratings.Name(row, a.column); x.Label == "" {
 		return false, errors.New("the record lacks the user")
 	}

@@ -172,6 +172,7 @@ func (c *Converter) entry(x *Example, t *target, v *dataset.Value) (e entry, ok 
 	case isLabel:
 		x.Err = cmp.Or(x.Err, c.checkList(x.Row.Line, v.Text))
 		if x.Label, x.Value, x.Labeled = c.answer(v); x.Labeled {
+			x.Err = cmp.Or(x.Err, c.checkCode(x.Value))
 			return e, false
 		}
 	default:

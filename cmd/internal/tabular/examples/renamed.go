@@ -2,8 +2,10 @@ package examples
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
 	"github.com/jubatus/jubatus-go/internal/cell"
 )
@@ -47,4 +49,52 @@ func (k *Knowledge) compareNames(s *schema, t *table.Table) ([]string, error) {
 		}
 	}
 	return columnWarnings(k.absent(s, 0.5), nil), renamed(k.absent(s, usual), unknown)
+}
+
+// renames finds the records of a topic in which a column seems to have another name.
+type renames struct {
+	required []string        // the inputs that all learned rows had
+	further  map[string]bool // the unknown names that are none of those, such as that of a request's id
+}
+
+func newRenames(k *Knowledge, s *schema) *renames {
+	const almostAll = 0.999
+	r := &renames{required: k.absent(new(schema), almostAll), further: map[string]bool{}}
+	for _, c := range s.Columns {
+		r.further[c.Name] = c.forced && c.Use == leftOut
+	}
+	return r
+}
+
+// CheckNames returns an error if a record of a topic lacks a required column, and has an unknown one that no complete record has had.
+func (c *Converter) CheckNames(row dataset.Row) error {
+	if c.renames == nil {
+		return nil
+	}
+
+	var unknown []string
+	for _, v := range row.Values {
+		if name := c.Names()[v.Column]; c.column(v.Column).Use == leftOut && !c.renames.further[name] && c.unlearned(name) {
+			unknown = append(unknown, name)
+		}
+	}
+	if len(unknown) == 0 {
+		return nil
+	}
+
+	lacking := slices.DeleteFunc(slices.Clone(c.renames.required), func(key string) bool {
+		return slices.ContainsFunc(row.Values, func(v dataset.Value) bool {
+			name := c.column(v.Column).Name
+			return name == key || name[:cell.Base(name)] == key
+		})
+	})
+	if len(lacking) > 0 {
+		return fmt.Errorf("the record lacks %s, which the model has learned, and has the unknown %s. If a column was renamed, "+
+			"restore its name. Otherwise leave out the unknown ones with --ignore", display.Some(lacking), display.Some(unknown))
+	}
+
+	for _, name := range unknown {
+		c.renames.further[name] = true
+	}
+	return nil
 }

@@ -39,6 +39,7 @@ type schema struct {
 	guessing bool // as in Choices
 
 	unlearned func(name string) bool // reports whether to leave out a column that the first rows lack; may be nil
+	renames   *renames               // nil unless a model answers the records of a topic
 
 	nested map[string]string // the uses that the user has chosen for objects and arrays, by name
 

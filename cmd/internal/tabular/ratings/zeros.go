@@ -1,6 +1,10 @@
 package ratings
 
-import "fmt"
+import (
+	"cmp"
+	"errors"
+	"fmt"
+)
 
 // Dislike and Unrated are what the rating 0 can mean.
 const Dislike, Unrated = "dislike", "unrated"
@@ -28,4 +32,16 @@ func (r *Reader) CheckZeros(l Log) error {
 	}
 	return fmt.Errorf("%s: the rating 0 in the column %.40q, as by %.40q for %.40q, may be the worst grade or no rating. "+
 		"Add --zero dislike or --zero unrated", r.Table.Name, r.Columns.Rating, doubtful.User, doubtful.Item)
+}
+
+// checkZero is CheckZeros for one record of a topic, whose consumer does not know which items a user has rated.
+func (r *Reader) checkZero(rating float64) error {
+	switch {
+	case !r.Endless || r.Columns.Zero != "":
+	case rating != 0:
+		r.lowest, r.highest = min(cmp.Or(r.lowest, rating), rating), max(cmp.Or(r.highest, rating), rating)
+	case 0 < r.lowest && r.lowest < r.highest:
+		return errors.New("the rating 0 may be the worst grade or no rating. Add --zero dislike or --zero unrated")
+	}
+	return nil
 }
