@@ -3,6 +3,7 @@
 import collections
 import json
 import unittest
+import zoneinfo
 from unittest import mock
 
 import numpy as np
@@ -71,7 +72,7 @@ class Zones(unittest.TestCase):
 
     def test_an_offset_without_a_database_of_zones(self):
         texts = frame(TIMES[:120].astype(str))
-        with mock.patch.dict("sys.modules", zoneinfo=None):
+        with mock.patch("zoneinfo.ZoneInfo", side_effect=zoneinfo.ZoneInfoNotFoundError):
             self.assertEqual(zones(texts), {})
 
     def test_a_type_with_a_zone_needs_only_the_first_rows(self):
