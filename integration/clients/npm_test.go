@@ -12,6 +12,12 @@ import (
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 
+// earlierNode returns a Node.js that can load the original's client. The current one refuses the URLs of its schemas.
+func earlierNode(t *testing.T) string {
+	t.Helper()
+	return filepath.Join(need.Downloaded(t, "node-24"), "bin", "node")
+}
+
 // The Node.js client trains, classifies, saves, loads and reads the status.
 func TestNodeClient(t *testing.T) {
 	need.System(t)
@@ -19,7 +25,7 @@ func TestNodeClient(t *testing.T) {
 	dir := harness.NodeClient(t)
 	s := harness.Serve(t, "jubaclassifier", harness.LinearConfig)
 	_, port, _ := strings.Cut(s.Addr, ":")
-	check := exec.CommandContext(t.Context(), "node", "check.js", port)
+	check := exec.CommandContext(t.Context(), earlierNode(t), "check.js", port)
 	check.Dir = dir
 	if out, err := check.CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)
@@ -52,7 +58,7 @@ func TestNodeClientsOwnTests(t *testing.T) {
 			continue
 		}
 		t.Run(name, func(t *testing.T) {
-			mocha := exec.CommandContext(t.Context(), "node", filepath.Join(dir, "node_modules/mocha/bin/_mocha"), "--timeout", "30000", file)
+			mocha := exec.CommandContext(t.Context(), earlierNode(t), filepath.Join(dir, "node_modules/mocha/bin/_mocha"), "--timeout", "30000", file)
 			mocha.Dir = dir
 			mocha.Env = append(os.Environ(),
 				"PATH="+bin+string(os.PathListSeparator)+os.Getenv("PATH"),
@@ -83,7 +89,11 @@ func TestJavaScriptPage(t *testing.T) {
 		case "js":
 			_, port, _ := strings.Cut(s.Server.Addr, ":")
 			program := strings.NewReplacer("9199", port, `"localhost"`, `"127.0.0.1"`).Replace(block[2])
-			cmd := exec.CommandContext(t.Context(), "node", "--input-type=module", "--eval", program)
+			node := "node"
+			if strings.Contains(program, `from "jubatus"`) {
+				node = earlierNode(t)
+			}
+			cmd := exec.CommandContext(t.Context(), node, "--input-type=module", "--eval", program)
 			cmd.Dir = dir
 			out, err := cmd.Output() // the old client warns on stderr
 			if want := all[i+1][2]; err != nil || string(out) != want {
