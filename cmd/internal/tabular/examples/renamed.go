@@ -57,7 +57,12 @@ type renames struct {
 	further  map[string]bool // the unknown names that are none of those, such as that of a request's id
 }
 
+// newRenames returns nil if a model has learned too few rows to show which columns they always have.
 func newRenames(k *Knowledge, s *schema) *renames {
+	if k.Examples() < many {
+		return nil
+	}
+
 	const almostAll = 0.999
 	r := &renames{required: k.absent(new(schema), almostAll), further: map[string]bool{}}
 	for _, c := range s.Columns {

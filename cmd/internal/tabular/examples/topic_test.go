@@ -44,6 +44,17 @@ func TestRecordsWithARenamedColumnAreRejected(t *testing.T) {
 	}
 }
 
+func TestAYoungModelRequiresNoColumn(t *testing.T) {
+	k := &Knowledge{Kinds: true, Columns: []client.Column{{Key: "area", Kind: "number", Count: 3}}}
+	c, _, err := ForPrediction(topic(t, `{"size": 80}`), k, Choices{Type: "regression"})
+	if err == nil {
+		err = c.CheckNames(c.First.At(0))
+	}
+	if err != nil {
+		t.Error(err)
+	}
+}
+
 func TestRecordsWithACodeAsTargetAreRejected(t *testing.T) {
 	for _, test := range []struct {
 		target   string
