@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -32,10 +33,16 @@ func (x mixable) Diff(b []byte) []byte {
 		sets[name] = nil
 	}
 	for name, points := range m.borrowed {
-		sets[name] = slices.Concat(m.others[name], points)
+		sets[sharedPrefix+name], sets[borrowedPrefix+name] = m.others[name], points
 	}
 	return sets.pack(b, m.keys)
 }
+
+// A diff has two sets for each server whose updates it has borrowed. Results have neither.
+const (
+	sharedPrefix   = "had:" // the points that the server has shared before
+	borrowedPrefix = "for:" // the further ones
+)
 
 // encoded maps the ids of servers to their points, in encoded lists as they
 // were sent.
@@ -82,6 +89,9 @@ func (e encoded) add(next encoded) encoded {
 		e = encoded{}
 	}
 	for id, lists := range next {
+		if strings.HasPrefix(id, sharedPrefix) && e[id] != nil {
+			continue // several holders have the same set
+		}
 		for _, l := range lists {
 			e[id] = append(e[id], list{l.n, bytes.Clone(l.points)})
 		}
@@ -89,7 +99,26 @@ func (e encoded) add(next encoded) encoded {
 	return e
 }
 
+// resolved returns the sets of a result. Borrowed points count only if their server has sent no set. Otherwise it has
+// them itself, or has lost them before it acknowledged them.
+func (e encoded) resolved() encoded {
+	sets := maps.Clone(e)
+	for id, borrowed := range e {
+		name, ok := strings.CutPrefix(id, borrowedPrefix)
+		if !ok {
+			continue
+		}
+		delete(sets, id)
+		delete(sets, sharedPrefix+name)
+		if e[name] == nil {
+			sets[name] = slices.Concat(e[sharedPrefix+name], borrowed)
+		}
+	}
+	return sets
+}
+
 func appendEncoded(b []byte, e encoded) []byte {
+	e = e.resolved()
 	b = mpack.AppendArrayHeader(b, len(e))
 	for _, id := range slices.Sorted(maps.Keys(e)) {
 		n := 0

@@ -99,6 +99,28 @@ func TestAbsentServersKeepTheirPoints(t *testing.T) {
 	r.expect("", back)
 }
 
+func TestBorrowedPointsRepeatNoOthers(t *testing.T) {
+	r := roster{t}
+	borrow := func(holder Clustering, point string) {
+		holder.LearnFor("C")
+		newBare(holder).xs(t, point, 5)
+		holder.LearnFor("")
+	}
+
+	// Each holder has the copies of one run of the absent server.
+	a, b, _ := r.three()
+	borrow(a, "x")
+	borrow(b, "y")
+	mix(t, a, b)
+	r.expect("abcxy", a, b)
+
+	// The server is back, but a power failure has taken a point that only its holder had stored.
+	a, b, c := r.three()
+	borrow(a, "x")
+	mix(t, a, b, c)
+	r.expect("abc", a, b, c)
+}
+
 func TestEarlierCopyOfAServerGetsItsSharedPoints(t *testing.T) {
 	r := roster{t}
 	a, b, c := r.three()
