@@ -137,11 +137,13 @@ func (s *schedule) compare() {
 		}
 	}
 
+	counts, servers := s.agreement()
+
 	// Only a MIX brings the copies of a lost server's updates, and the remaining servers can agree while MIX pauses.
 	if s.lost && s.log.has("waiting for servers to be registered again") {
 		time.Sleep(mixPause)
+		counts, servers = s.agreement()
 	}
-	counts, servers := s.agreement()
 	if counts == nil && s.lost {
 		s.note("accept the loss")
 		_, err := s.store().Update(s.t.Context(), func(m manifest.Manifest, registered manifest.Servers) (manifest.Manifest, error) {
