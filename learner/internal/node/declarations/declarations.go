@@ -124,7 +124,7 @@ func (s *State) derive(learned string, combine func(own, other *config.Value) *c
 		return s.given, nil
 	}
 	if !config.Equal(c.Value, other) {
-		c.Text = string(appendJSON(nil, c.Value))
+		c.Text = config.Encode(c.Value)
 	}
 
 	for _, r := range s.readers {

@@ -1,30 +1,30 @@
-package declarations
+package config
 
 import (
 	"encoding/json"
 	"strconv"
-
-	"github.com/jubatus/jubatus-go/learner/config"
 )
 
-// appendJSON appends a text that config.Parse reads as an equal value, with its members in the same order.
-func appendJSON(b []byte, v *config.Value) []byte {
+// Encode returns a text that Parse reads as an equal value, with its members in the same order.
+func Encode(v *Value) string { return string(appendJSON(nil, v)) }
+
+func appendJSON(b []byte, v *Value) []byte {
 	switch v.Kind {
-	case config.Bool:
+	case Bool:
 		return strconv.AppendBool(b, v.Bool)
-	case config.Integer:
+	case Integer:
 		return strconv.AppendInt(b, v.Int, 10)
-	case config.Float:
+	case Float:
 		return strconv.AppendFloat(b, v.Float, 'e', -1, 64) // 1.0 must not become an integer
-	case config.String:
+	case String:
 		return appendString(b, v.Str)
-	case config.Array:
+	case Array:
 		b = append(b, '[')
 		for i, element := range v.Elems {
 			b = appendJSON(appendComma(b, i), element)
 		}
 		return append(b, ']')
-	case config.Object:
+	case Object:
 		b = append(b, '{')
 		for i, m := range v.Members {
 			b = appendString(appendComma(b, i), m.Name)
