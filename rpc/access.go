@@ -42,8 +42,8 @@ const methodMix = "do_mix"
 
 // callerAccessState is what a server knows about the caller on a connection.
 type callerAccessState struct {
-	role      role.Role
-	encrypted bool
+	role role.Role
+	link access.Link
 
 	// stopReading is set once the server has decided to read no more requests from this caller, and to close the
 	// connection.
@@ -98,7 +98,8 @@ func (s *Server) assignRequiredRole(m *registeredMethod) {
 }
 
 // identifyCaller determines the role of the caller on a new connection. The parameter "as" is the caller of an
-// in-memory connection. It is nil for a network connection, whose caller the access policy determines.
+// in-memory connection. It is nil for a network connection, whose caller the access policy determines. That can take
+// system calls, so Server.mu must not be held then.
 func (c *conn) identifyCaller(as *cert.Caller) {
 	switch {
 	case c.s.opt.Access == nil:
@@ -107,7 +108,9 @@ func (c *conn) identifyCaller(as *cert.Caller) {
 	case as != nil:
 		c.setCaller(*as)
 	default:
-		c.setCaller(c.s.opt.Access.Caller(c.nc))
+		caller, link := c.s.opt.Access.Caller(c.nc)
+		c.link = link
+		c.setCaller(caller)
 	}
 }
 
@@ -156,7 +159,7 @@ func (c *conn) acceptTLS() (more bool, err error) {
 	c.r, c.w = sock.NewReader(t, false), sock.NewWriter(t, false)
 	c.memory.Add(-bytesCountedInBudget(len(c.in.buf)))
 	c.in = c.newMessageReader()
-	c.encrypted = true
+	c.link = access.Link{Encrypted: true}
 	c.setCallerAfterPendingCalls(caller)
 	return c.read()
 }
@@ -226,13 +229,15 @@ func (c *conn) promoteClusterMemberOrDeny(m *registeredMethod) *registeredMethod
 // need.
 func (c *conn) denyAccessWithStubMethod(m *registeredMethod, need role.Role) *registeredMethod {
 	c.stopReading = c.role == role.None
-	err := c.s.recordAccessDenial(m.name, need, c.req.Remote, c.req.Caller, c.encrypted || c.isInMemory)
+	link := c.link
+	link.Encrypted = link.Encrypted || c.isInMemory
+	err := c.s.recordAccessDenial(m.name, need, c.req.Remote, c.req.Caller, link)
 	return &registeredMethod{name: m.name, sync: func(context.Context, *Request, []byte) ([]byte, error) { return nil, err }}
 }
 
-func (s *Server) recordAccessDenial(what string, need role.Role, from net.Addr, caller cert.Caller, encrypted bool) error {
+func (s *Server) recordAccessDenial(what string, need role.Role, from net.Addr, caller cert.Caller, link access.Link) error {
 	s.stats.accessDenied.Add(1)
-	return s.opt.Access.Deny(what, need, from, caller, encrypted)
+	return s.opt.Access.Deny(what, need, from, caller, link)
 }
 
 // auditAndRedaction says how a call must be audited and its result redacted. This is determined when the call starts,
@@ -296,9 +301,9 @@ func authenticate(_ context.Context, req *Request, out []byte) ([]byte, error) {
 		// The call has no connection, so there is no caller to authenticate.
 		return nil, ErrArgument
 	}
-	if c.role == role.None && !c.encrypted {
+	if !c.link.CarriesTokens(c.role) {
 		c.stopReading = true
-		return nil, c.s.recordAccessDenial(methodAuthenticate, role.None, req.Remote, req.Caller, false)
+		return nil, c.s.recordAccessDenial(methodAuthenticate, role.None, req.Remote, req.Caller, c.link)
 	}
 	caller, t, ok := c.s.upgradeCallerWithToken(secret, req.Remote, req.Caller)
 	if !ok {
@@ -382,7 +387,7 @@ func (s *Server) Caller(ctx context.Context, secret string) (cert.Caller, error)
 		return cert.Caller{Role: cert.Node}, nil
 	}
 	caller := c.req.Caller
-	if secret == "" || !s.acceptsTLS() || c.role == role.None && !c.encrypted {
+	if secret == "" || !s.acceptsTLS() || !c.link.CarriesTokens(c.role) {
 		return caller, nil
 	}
 	caller, _, ok := s.upgradeCallerWithToken(secret, c.req.Remote, caller)
@@ -405,7 +410,7 @@ func (s *Server) Permit(ctx context.Context, caller cert.Caller, what string, ne
 		need = role.None
 	}
 	c := ctx.Value(connContextKey{}).(*conn)
-	return s.recordAccessDenial(what, need, c.req.Remote, caller, c.encrypted)
+	return s.recordAccessDenial(what, need, c.req.Remote, caller, c.link)
 }
 
 // connContextKey is the key of an HTTP connection in the context of its requests.

@@ -139,8 +139,6 @@ func newConn(s *Server, nc net.Conn, serial uint64, as *cert.Caller, excess erro
 	c.req.Remote = nc.RemoteAddr()
 	c.req.Batch = &c.batch
 	c.req.conn = c
-	c.identifyCaller(as)
-	c.restartIdleTimeout(s.now())
 	return c
 }
 

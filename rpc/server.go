@@ -339,6 +339,8 @@ func (s *Server) startConn(nc net.Conn, as *cert.Caller) bool {
 		if excess != nil {
 			s.logLimitExceeded(c.req.Remote, excess)
 		}
+		c.identifyCaller(as)
+		c.restartIdleTimeout(s.now())
 		c.serve()
 		s.mu.Lock()
 		defer s.mu.Unlock()

@@ -1,5 +1,6 @@
 # Prometheus for processes without certificates. For a cluster of "jubatus up", use prometheus-up.yml.
 # It finds all servers, proxies and agents of all clusters by asking one of them.
+# A server of "jubatus serve" answers only its own account, unless it has --plain 127.0.0.1=ROLE.
 # Start it with: prometheus --config.file docs/monitoring/prometheus.yml
 
 global:

@@ -1,7 +1,7 @@
 // Package access decides what callers may do.
 //
 // A process with certificates is closed: a caller has the role in its certificate, or of
-// its token, and connections without TLS are only accepted from this machine. A process
+// its token, and connections without TLS are only accepted from its own account. A process
 // without certificates is open: all callers are administrators. Methods that nodes call
 // on each other are only for the addresses of the cluster's processes.
 package access
@@ -29,6 +29,10 @@ type Settings struct {
 	Certs *cert.Folder // nil: an open process
 	Plain []Network    // roles of connections without TLS
 	Audit *Audit       // nil: none
+
+	// VerifyAccount returns an error unless the account behind a connection on loopback is trusted. If it is nil, all
+	// accounts are, and so are the clients of reverse proxies, as in Jubatus 1.1.
+	VerifyAccount func(net.Conn) error
 }
 
 // Policy decides for one server.
@@ -63,44 +67,6 @@ const (
 	lookPeriod = 5 * time.Second // between two looks at the coordination service for the same address
 	lookLimit  = 2 * time.Second
 )
-
-// RefusesLoopback reports whether a value of --plain leaves connections from 127.0.0.1 without a role.
-func RefusesLoopback(list string) bool {
-	networks, err := ParseNetworks(list)
-	local := netip.AddrFrom4([4]byte{127, 0, 0, 1})
-	return err == nil && (&Settings{Plain: networks}).plain(local, local) == role.None
-}
-
-// plain returns the role of a connection without TLS between two addresses: that of the
-// smallest network in Plain which has the address. The default for this machine applies
-// unless the network is as small as 127.0.0.0/8, or has only the machine's own address.
-func (s *Settings) plain(from, to netip.Addr) role.Role {
-	open := s.Certs == nil
-	best := Network{Role: role.None}
-	switch {
-	case from.IsLoopback():
-		best = Network{netip.PrefixFrom(from, 8), role.Admin}
-		if open {
-			best.Role = role.Node
-		}
-	case open && from == to:
-		best = Network{netip.PrefixFrom(from, from.BitLen()), role.Node}
-	case open:
-		best.Role = role.Admin
-	}
-	for _, n := range s.Plain {
-		// A rule for IPv4's loopback also applies to that of IPv6, which is the same machine.
-		if (n.Contains(from) || from == netip.IPv6Loopback() && n.Contains(netip.AddrFrom4([4]byte{127, 0, 0, 1}))) && n.Bits() >= best.Bits() {
-			best = n
-		}
-	}
-	return best.Role
-}
-
-// Caller returns the caller of a connection without TLS.
-func (p *Policy) Caller(nc net.Conn) cert.Caller {
-	return cert.Caller{Role: p.plain(Addr(nc.RemoteAddr()), Addr(nc.LocalAddr())).String()}
-}
 
 // Addr returns the address of a peer without its port. It is invalid if there is none.
 func Addr(a net.Addr) netip.Addr {
@@ -176,20 +142,24 @@ func (d *Denied) Error() string {
 
 // Deny returns the error for a refused call, and records it. For a caller with a token for some
 // models, everything else needs the role node.
-func (p *Policy) Deny(what string, need role.Role, from net.Addr, c cert.Caller, encrypted bool) error {
+func (p *Policy) Deny(what string, need role.Role, from net.Addr, c cert.Caller, link Link) error {
 	d := &Denied{What: what, Need: need, Have: role.Parse(c.Role)}
 	addr := Addr(from)
-	d.Anonymous = p.Certs != nil && c.Name == "" && (encrypted || d.Have != role.None)
+	d.Anonymous = p.Certs != nil && c.Name == "" && link.CarriesTokens(d.Have)
 	switch {
 	case c.Models != "" && need == role.Node:
 		d.Only = c.Models
+	case d.Have == role.None && link.Stranger != nil && p.Certs == nil:
+		d.Hint = fmt.Sprintf("%v. Start the server with --plain %s=ROLE to give every account a role, or with --tls to accept tokens", link.Stranger, localhost)
+	case d.Have == role.None && link.Stranger != nil:
+		d.Hint = fmt.Sprintf("%v. Send a token, or start the server with --plain %s=ROLE to give every account a role", link.Stranger, localhost)
 	case p.Certs == nil && need == role.Node:
 		d.Hint = fmt.Sprintf("%s is not the address of a registered process (option --plain %s=node accepts it)", addr, addr)
 	case p.Certs == nil, d.Have != role.None:
-	case !encrypted && strings.HasPrefix(what, "/"): // a role for the address of a reverse proxy would pass to all its clients
+	case !link.Encrypted && strings.HasPrefix(what, "/"): // a role for the address of a reverse proxy would pass to all its clients
 		d.Hint = fmt.Sprintf("it is not encrypted; use TLS. A reverse proxy that ends TLS can pass on tokens "+
 			"if it sends X-Forwarded-For, and this process has --plain %s=none", addr)
-	case !encrypted:
+	case !link.Encrypted:
 		d.Hint = "it is not encrypted; use TLS, or option --plain for a trusted network"
 	default:
 		d.Hint = "it has neither a certificate nor a token"
@@ -237,30 +207,4 @@ func Text(a net.Addr) string {
 		return ""
 	}
 	return a.String()
-}
-
-// Network is a range of addresses whose connections without TLS have a role.
-type Network struct {
-	netip.Prefix
-	Role role.Role
-}
-
-// ParseNetworks parses the value of --plain, such as "10.0.0.0/8=read,10.1.2.3=node".
-func ParseNetworks(list string) ([]Network, error) {
-	var all []Network
-	for part := range strings.FieldsFuncSeq(list, func(r rune) bool { return r == ',' || r == ' ' }) {
-		text, name, _ := strings.Cut(part, "=")
-		n := Network{Role: role.Parse(name)}
-		addr, err := netip.ParseAddr(text)
-		if err == nil {
-			n.Prefix = netip.PrefixFrom(addr, addr.BitLen())
-		} else if n.Prefix, err = netip.ParsePrefix(text); err != nil {
-			return nil, fmt.Errorf("plain: %q is not a network such as 10.0.0.0/8", text)
-		}
-		if n.Role == role.None && name != role.None.String() {
-			return nil, fmt.Errorf("plain: %q needs a role after =: none, query, read, write, admin or node", part)
-		}
-		all = append(all, n)
-	}
-	return all, nil
 }

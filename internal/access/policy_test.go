@@ -112,6 +112,7 @@ func TestDeny(t *testing.T) {
 		certs     *cert.Folder
 		caller    cert.Caller
 		encrypted bool
+		stranger  error
 		need      role.Role
 
 		hint      string // a part of it
@@ -121,6 +122,8 @@ func TestDeny(t *testing.T) {
 		"a method of nodes":       {caller: reader, need: role.Node, hint: "--plain 10.0.0.1=node"},
 		"a restricted network":    {caller: reader, need: role.Write},
 		"an excluded network":     {need: role.Read},
+		"another account":         {certs: closed, stranger: errStranger, need: role.Read, hint: "a stranger. Send a token", anonymous: true},
+		"the same without tokens": {stranger: errStranger, need: role.Node, hint: "a stranger. Start the server with --plain 127.0.0.1=ROLE"},
 		"no TLS":                  {certs: closed, need: role.Read, hint: "use TLS"},
 		"no credentials":          {certs: closed, encrypted: true, need: role.Read, hint: "nor a token", anonymous: true},
 		"a trusted network":       {certs: closed, caller: reader, need: role.Node, anonymous: true},
@@ -128,7 +131,7 @@ func TestDeny(t *testing.T) {
 		"a token of a lower role": {certs: closed, caller: limited, encrypted: true, need: role.Write},
 	} {
 		p := &Policy{Settings: Settings{Certs: test.certs}}
-		d, ok := errors.AsType[*Denied](p.Deny("method", test.need, peer, test.caller, test.encrypted))
+		d, ok := errors.AsType[*Denied](p.Deny("method", test.need, peer, test.caller, Link{Encrypted: test.encrypted, Stranger: test.stranger}))
 		if !ok {
 			t.Fatalf("%s: the call is not denied", name)
 		}

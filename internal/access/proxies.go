@@ -3,28 +3,26 @@ package access
 import (
 	"fmt"
 	"net/netip"
-	"slices"
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/role"
 )
 
+// DistrustsProxies reports whether a request that a reverse proxy has marked loses the role of its address.
+func (s *Settings) DistrustsProxies() bool { return s.Certs != nil || s.VerifyAccount != nil }
+
 // PassesTokens reports whether a reverse proxy at an address may pass on its clients' tokens without TLS. That holds
-// for this machine, and for the addresses to which Plain explicitly gives no role.
+// for this machine, and for the addresses that Plain lists, with whatever role.
 func (s *Settings) PassesTokens(from netip.Addr) bool {
-	if from.IsLoopback() {
-		return true
-	}
-	listed := slices.ContainsFunc(s.Plain, func(n Network) bool { return n.Contains(from) })
-	return listed && s.plain(from, netip.Addr{}) == role.None
+	_, listed := s.ruleFor(from)
+	return from.IsLoopback() || listed
 }
 
 const (
 	// TrustedProxyKey is the key in a process's status for the result of Policy.TrustedProxy.
 	TrustedProxyKey = "trusted_proxy"
 	// TrustedProxyRemedy says what to do about such a proxy.
-	TrustedProxyRemedy = "let the proxy connect with TLS, or send X-Forwarded-For from an address that has --plain ADDRESS=none; " +
-		"see docs/deploy/README.md"
+	TrustedProxyRemedy = "let the proxy send X-Forwarded-For, or connect with TLS; see docs/deploy/README.md"
 
 	// proxyMemory is how long a request of such a proxy is reported.
 	proxyMemory = time.Hour

@@ -29,10 +29,8 @@ func caller(r *http.Request) cert.Caller { return r.Context().Value(callerKey{})
 func (s *site) identify(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		c, err := s.server.Caller(r.Context(), secret(r))
-		if err == nil && c.Name == "" && s.forwarded(r) {
-			if c = s.forwardedCaller(secret(r)); c.Name == "" && !unguarded[r.URL.Path] {
-				err = unauthorized(w, errForwarded)
-			}
+		if err == nil && c.Name == "" && s.forwarded(r) && !unguarded[r.URL.Path] {
+			c, err = s.forwardedCaller(w, r)
 		}
 		r = r.WithContext(context.WithValue(r.Context(), callerKey{}, c))
 		s.noticeProxy(r)

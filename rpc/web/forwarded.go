@@ -25,17 +25,27 @@ func marked(r *http.Request) bool {
 	return slices.ContainsFunc(forwardingHeaders, func(name string) bool { return r.Header[name] != nil })
 }
 
-// forwarded reports whether only its token counts for a request to a closed process, because a reverse proxy has made it.
+// forwarded reports whether only its token counts for a request, because a reverse proxy has made it. A proxy at an address
+// that may not pass on tokens has no role anyway, unless it connects with TLS, which treats its requests like any others.
 func (s *site) forwarded(r *http.Request) bool {
-	return s.server.Certs() != nil && marked(r) && s.server.Access().PassesTokens(remoteAddr(r))
+	policy := s.server.Access()
+	if policy == nil || !policy.DistrustsProxies() || !marked(r) {
+		return false
+	}
+	return policy.Certs == nil || policy.PassesTokens(remoteAddr(r))
 }
 
-// forwardedCaller returns who makes a forwarded request with a token, which may be empty.
-func (s *site) forwardedCaller(secret string) cert.Caller {
-	if t, ok := s.server.Certs().Token(secret); ok {
-		return cert.Caller{Name: t.Name, Role: t.Role.String(), Models: t.Models}
+// forwardedCaller returns who makes a forwarded request, or an error unless it has a valid token.
+func (s *site) forwardedCaller(w http.ResponseWriter, r *http.Request) (cert.Caller, error) {
+	certs := s.server.Certs()
+	if certs == nil {
+		return cert.Caller{}, &callError{status: http.StatusForbidden, Code: "forbidden", Message: errForwarded.Error() + ", and this server has none without --tls"}
 	}
-	return cert.Caller{Role: role.None.String()}
+	t, ok := certs.Token(secret(r))
+	if !ok {
+		return cert.Caller{}, unauthorized(w, errForwarded)
+	}
+	return cert.Caller{Name: t.Name, Role: t.Role.String(), Models: t.Models}, nil
 }
 
 // trustedByAddress reports whether a request has a role only because of where it comes from. A page
@@ -45,8 +55,8 @@ func (s *site) trustedByAddress(r *http.Request) bool {
 	return c.Name == "" && role.Parse(c.Role) != role.None && !s.forwarded(r)
 }
 
-// noticeProxy warns if a closed process gives the role of an address to what seem to be the clients of a reverse proxy.
-// Refusing them would break installations that rely on it.
+// noticeProxy warns if a closed process gives the role of an address to what seem to be the clients of a reverse proxy
+// that does not mark its requests. They are not refused, because an SSH tunnel or an old client looks the same.
 func (s *site) noticeProxy(r *http.Request) {
 	if s.server.Certs() == nil || unguarded[r.URL.Path] || !looksForwarded(r) || !s.trustedByAddress(r) {
 		return
@@ -55,10 +65,10 @@ func (s *site) noticeProxy(r *http.Request) {
 	s.server.Access().NoteTrustedProxy(remoteAddr(r), role.Parse(c.Role))
 }
 
-// looksForwarded reports whether a request is marked, or shows the defaults of a reverse proxy that marks none:
+// looksForwarded reports whether a request shows the defaults of a reverse proxy that marks none:
 // nginx speaks HTTP/1.0, and HAProxy passes on the port that its client has called.
 func looksForwarded(r *http.Request) bool {
-	if marked(r) || !r.ProtoAtLeast(1, 1) {
+	if !r.ProtoAtLeast(1, 1) {
 		return true
 	}
 	own, known := r.Context().Value(http.LocalAddrContextKey).(*net.TCPAddr)

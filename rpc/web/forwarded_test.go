@@ -53,7 +53,9 @@ func TestRequestsOfReverseProxies(t *testing.T) {
 		{"nginx's defaults", "127.0.0.1", "", "clear", "HTTP/1.0\r\nHost: localhost:9197", "200 OK", true},
 		{"HAProxy's defaults", "127.0.0.1", "", "clear", "HTTP/1.1\r\nHost: localhost", "200 OK", true},
 		{"a program in a trusted network", "192.0.2.1", "192.0.2.0/24=write", "train", direct, "200 OK", false},
-		{"a proxy in a trusted network", "192.0.2.1", "192.0.2.0/24=write", "train", mark, "200 OK", true},
+		{"a proxy in a trusted network", "192.0.2.1", "192.0.2.0/24=write", "train", mark, "needs a token", false},
+		{"the same with a token", "192.0.2.1", "192.0.2.0/24=read", "train", mark + bearer, "200 OK", false},
+		{"the same with a lower token", "192.0.2.1", "192.0.2.0/24=admin", "clear", mark + bearer, "needs the role admin", false},
 		{"a listed proxy with a token", "192.0.2.1", "192.0.2.0/24=admin,192.0.2.1=none", "train", mark + bearer, "200 OK", false},
 		{"a listed proxy with a low token", "192.0.2.1", "192.0.2.1=none", "clear", mark + bearer, "needs the role admin", false},
 		{"a listed proxy with a wrong token", "192.0.2.1", "192.0.2.1=none", "train", mark + bearer + "x", "401", false},
@@ -100,6 +102,34 @@ func TestRequestsOfReverseProxies(t *testing.T) {
 					t.Error("the status still reports a proxy")
 				}
 			})
+		})
+	}
+}
+
+// A server without certificates has no tokens. Only the original's programs then accept the requests of a reverse proxy.
+func TestReverseProxyWithoutCertificates(t *testing.T) {
+	trust := func(net.Conn) error { return nil }
+	for _, test := range []struct {
+		verify       func(net.Conn) error
+		path, answer string
+	}{
+		{trust, "/v1/get_labels", "403 Forbidden"},
+		{trust, "/healthz", "200 OK"},
+		{nil, "/v1/get_labels", "200 OK"},
+	} {
+		nettest.Simulate(t, func(t *testing.T) {
+			table, _ := service.Lookup("classifier")
+			s := rpc.NewServer(rpc.Options{Access: &access.Policy{Settings: access.Settings{VerifyAccount: test.verify}, Role: table.RoleOf}})
+			defer s.Close()
+			s.Handle("get_labels", returns("\x80"))
+			Attach(s, Options{Service: table})
+			l := nettest.Listen(t, 9199)
+			go s.Serve(l) //nolint:errcheck // it ends with Close
+
+			request := "GET " + test.path + " HTTP/1.1\r\nHost: localhost\r\nVia: 1.1 proxy\r\nConnection: close\r\n\r\n"
+			if answer := exchange(t, l.Addr(), request); !strings.Contains(answer, test.answer) {
+				t.Errorf("%s: the answer is %s", test.path, answer)
+			}
 		})
 	}
 }

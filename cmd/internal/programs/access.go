@@ -11,6 +11,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/option"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/access"
+	"github.com/jubatus/jubatus-go/internal/access/account"
 	"github.com/jubatus/jubatus-go/internal/cluster/audit"
 	"github.com/jubatus/jubatus-go/internal/daemon"
 	"github.com/jubatus/jubatus-go/visor"
@@ -29,6 +30,9 @@ func (p *process) settleAccess() error {
 		return p.usageError(err.Error())
 	}
 	p.access = access.Settings{Certs: p.certs, Plain: plain}
+	if p.certs != nil || p.private {
+		p.access.VerifyAccount = account.Verify
+	}
 	if p.certs != nil {
 		p.Coordination.TLS = p.certs.Dir() // for a daemon, which has another working directory
 		if !p.restricted() {               // an open process might be exposed by a firewall without rules for IPv6

@@ -50,6 +50,7 @@ type process struct {
 	up             *Up                    // nil unless this is "jubatus up"
 	listed         func() running.Process // describes it for "jubatus status"; nil unless this is "jubatus serve", "jubatus up" or its server
 	printed        bool                   // whether fail has printed why the process ends
+	private        bool                   // whether it refuses other accounts of this computer even without certificates
 	access         access.Settings
 	limit          int64 // of the process's memory in bytes; 0 if it is not known
 	limits         rpc.Limits

@@ -280,6 +280,7 @@ func (r *server) check() error {
 	if r.name != "" && !ownModel {
 		fallback = coordination.OfThisMachine(fallback)
 	}
+	r.private = r.quick() || r.owned
 	if err := r.locate(env, fallback); err != nil {
 		return err
 	}
