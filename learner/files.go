@@ -222,7 +222,7 @@ func (n *Node) loadSavedModelLocally(ctx context.Context, id string) error {
 	n.files.loadLock.Lock()
 	defer n.files.loadLock.Unlock()
 	n.log.Info("starting load from " + path)
-	f, err := modelfile.Read(path)
+	f, err := modelfile.ReadSaved(path)
 	if err != nil {
 		return err
 	}

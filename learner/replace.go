@@ -67,7 +67,7 @@ func (h *versionHistory) switchToModelFromFile(ctx context.Context, r *incomingM
 	n.files.loadLock.Lock()
 	defer n.files.loadLock.Unlock()
 	n.log.Info("starting load from " + r.path)
-	f, err := modelfile.Read(r.path)
+	f, err := modelfile.ReadSaved(r.path)
 	if err != nil {
 		return err
 	}

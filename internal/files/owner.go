@@ -17,7 +17,7 @@ type Owner struct{ UID, GID int }
 // if there is none, or if this process is not root's. Paths that all users can write do not count.
 func OwnerOf(paths ...string) (_ Owner, ok bool) {
 	for _, path := range paths {
-		if info, err := os.Stat(path); os.Geteuid() == 0 && err == nil && info.Mode()&0o002 == 0 && owner(info).UID != 0 {
+		if info, err := os.Stat(path); os.Geteuid() == 0 && err == nil && info.Mode()&othersWrite == 0 && owner(info).UID != 0 {
 			return owner(info), true
 		}
 	}

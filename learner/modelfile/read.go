@@ -7,7 +7,10 @@ import (
 	"hash/crc32"
 	"io"
 	"os"
+	"path/filepath"
 	"syscall"
+
+	"github.com/jubatus/jubatus-go/internal/files"
 )
 
 // Read reads a file and checks that it has the right format and is complete and
@@ -19,6 +22,33 @@ func Read(path string) (*File, error) {
 		return nil, err
 	}
 	defer r.Close()
+	return read(r, size)
+}
+
+// ReadSaved is like Read for a file in a server's data directory. By default that is /tmp, where any account could have put
+// a model of its own, so it refuses such a file.
+func ReadSaved(path string) (*File, error) {
+	r, size, err := open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer r.Close()
+
+	// The open file cannot be exchanged any more. The entry in the folder differs from it if it is a link.
+	content, contentErr := r.Stat()
+	entry, entryErr := os.Lstat(path)
+	if err := errors.Join(contentErr, entryErr); err != nil {
+		return nil, &Error{"cannot read input file", err}
+	}
+	dir := filepath.Dir(path)
+	if files.Planted(dir, content) || files.Planted(dir, entry) {
+		return nil, failure("%s belongs to another account, in a folder that everyone can write. "+
+			"If you trust the file, make the server's account its owner", path)
+	}
+	return read(r, size)
+}
+
+func read(r io.Reader, size int64) (*File, error) {
 	d := decoder{r: r}
 	if err := d.head(size); err != nil {
 		return nil, err

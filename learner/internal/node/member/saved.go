@@ -274,7 +274,7 @@ func (s savedFiles) stage(ctx context.Context, r stageRequest, whole bool) error
 	}
 
 	s.log.Info("starting load from " + path)
-	file, err := modelfile.Read(path)
+	file, err := modelfile.ReadSaved(path)
 	if err != nil {
 		return err
 	}

@@ -5,9 +5,9 @@ import (
 	"log/slog"
 	"os"
 	"slices"
-	"syscall"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/files"
 	"github.com/jubatus/jubatus-go/internal/retention"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
 )
@@ -25,7 +25,7 @@ type file struct {
 // savedSince reports whether this user has saved the file after a time, and if so returns its size.
 func (f file) savedSince(since time.Time) (size int64, saved bool) {
 	info, err := os.Lstat(f.path)
-	if err != nil || !info.ModTime().After(since) || isOfOtherUser(f.dir, info) {
+	if err != nil || !info.ModTime().After(since) || files.Planted(f.dir, info) {
 		return 0, false
 	}
 	return info.Size(), true
@@ -57,7 +57,7 @@ func (f file) setAside() error {
 	// In a public folder, the files of another user could displace all files of this user.
 	copies := slices.DeleteFunc(retention.Copies(f.path+".", retention.Suffix), func(path string) bool {
 		info, err := os.Lstat(path)
-		return err != nil || !info.Mode().IsRegular() || isOfOtherUser(f.dir, info)
+		return err != nil || !info.Mode().IsRegular() || files.Planted(f.dir, info)
 	})
 	if err := retention.Prune(retention.EndingWith(copies, to), ModelSize); err != nil {
 		f.log.Warn("cannot delete the older copies of these data: " + err.Error())
@@ -74,13 +74,4 @@ func ModelSize(path string) int64 {
 		return 0
 	}
 	return info.Size() - int64(len(modelfile.Head(system, nil)))
-}
-
-// isOfOtherUser reports whether another user has put a file into a public folder like /tmp. Elsewhere, the owner
-// means little, because network file systems can change it.
-func isOfOtherUser(dir string, info os.FileInfo) bool {
-	folder, err := os.Stat(dir)
-	public := err != nil || folder.Mode()&os.ModeSticky != 0
-	stat, ok := info.Sys().(*syscall.Stat_t)
-	return public && ok && int(stat.Uid) != os.Geteuid()
 }
