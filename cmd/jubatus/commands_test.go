@@ -34,12 +34,12 @@ func newUser(t *testing.T) user {
 	u := user{t, root, filepath.Join(root, "state", "jubatus", "serve", "classifier")}
 	starter, _ := docs.Starter("classifier")
 	for path, content := range map[string]string{
-		u.home + "/state/journal":          "what it has learned",
-		u.home + "/config.json":            string(starter),
-		u.home + ".previous/state/journal": "what it had learned before",
-		u.home + ".previous/config.json":   string(starter),
-		"wrong.json":                       `{"method": "none"}`,
-		"rows.csv":                         "x,y\n1,a\n2,b\n3,a\n4,b\n",
+		u.home + "/state/journal":                                 "what it has learned",
+		u.home + "/config.json":                                   string(starter),
+		u.home + ".20260102T030405.000000.previous/state/journal": "what it had learned before",
+		u.home + ".20260102T030405.000000.previous/config.json":   string(starter),
+		"wrong.json": `{"method": "none"}`,
+		"rows.csv":   "x,y\n1,a\n2,b\n3,a\n4,b\n",
 	} {
 		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 			t.Fatal(err)
@@ -203,8 +203,8 @@ func TestRefusedStartsChangeNothing(t *testing.T) {
 			u.unchanged(exitCode(options), want, strings.Fields(fmt.Sprintf("serve %s --port %d %s", start, port, options))...)
 		}
 	}
-	for _, folder := range []string{u.home, u.home + ".previous"} {
-		u.unchanged(1, "--fresh would remove", "serve", "classifier", "--port", strconv.Itoa(port), "--fresh", "--config", folder+"/config.json")
+	for _, folder := range []string{u.home, u.home + ".20260102T030405.000000.previous"} {
+		u.unchanged(1, "--fresh could remove", "serve", "classifier", "--port", strconv.Itoa(port), "--fresh", "--config", folder+"/config.json")
 	}
 	u.unchanged(0, "jubatus-go", "serve", "classifier", "--fresh", "--version")
 	u.unchanged(0, "Configuration OK", "serve", "classifier", "--port", strconv.Itoa(port), "--fresh", "-Tf", u.home+"/config.json")

@@ -7,11 +7,13 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"time"
 
 	"golang.org/x/sys/unix"
 
 	"github.com/jubatus/jubatus-go/docs"
 	"github.com/jubatus/jubatus-go/internal/files"
+	"github.com/jubatus/jubatus-go/internal/retention"
 	"github.com/jubatus/jubatus-go/learner/checkpoint"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/durable"
@@ -26,8 +28,11 @@ type home struct {
 
 func (h home) state() string { return filepath.Join(h.path, "state") }
 
-// previous returns the folder to which --fresh moves this one.
-func (h home) previous() string { return h.path + ".previous" }
+// asideTime is the layout of the time in the name of a folder that --fresh has put aside.
+const asideTime = "20060102T150405.000000"
+
+// setAside returns the folders that --fresh has put aside, beginning with the oldest.
+func (h home) setAside() []string { return retention.Copies(h.path+".2", retention.Suffix) } // followed by the rest of a time
 
 // chooseHome returns the folder with a name, and changes nothing. While another server uses that, and from
 // then on, a server has a folder for its port.
@@ -53,27 +58,40 @@ func chooseHome(name string, port int, fresh bool) (home, error) {
 // checkOutside returns an error if create would move or delete one of some paths.
 func (h home) checkOutside(paths ...string) error {
 	for _, path := range paths {
-		for _, folder := range []string{h.path, h.previous()} {
+		for _, folder := range append(h.setAside(), h.path) {
 			_ = resolve(&folder) // one that is missing stays as it is
 			if h.replaces && contains(folder, path) {
-				return fmt.Errorf("--fresh would remove %s: copy it out of %s first", path, folder)
+				return fmt.Errorf("--fresh could remove %s: copy it out of %s first", path, folder)
 			}
 		}
 	}
 	return nil
 }
 
-// create makes the folder. One that it replaces takes the place of the previous one.
+// create makes the folder. One that it replaces is put aside, and can displace earlier ones, but never much larger ones.
 func (h home) create() error {
 	if h.replaces {
-		if err := os.RemoveAll(h.previous()); err != nil {
+		aside := h.path + "." + time.Now().UTC().Format(asideTime) + retention.Suffix
+		if err := os.Rename(h.path, aside); err != nil {
 			return err
 		}
-		if err := os.Rename(h.path, h.previous()); err != nil {
+		if err := retention.Prune(retention.EndingWith(h.setAside(), aside), learnedSize); err != nil {
 			return err
 		}
 	}
 	return os.MkdirAll(h.path, 0o700)
+}
+
+// learnedSize returns the bytes of the models in a folder that was put aside. A model that has learned nothing counts as empty,
+// because its file is not much smaller than that of a model with a few examples.
+func learnedSize(path string) (size int64) {
+	if h := (home{path: path}); h.hasLearned() {
+		size = retention.DirSize(h.state())
+	}
+	for _, saved := range files.Glob(path, "*.jubatus") {
+		size += retention.DirSize(saved)
+	}
+	return size
 }
 
 // inUse reports whether a server has locked the state directory.
