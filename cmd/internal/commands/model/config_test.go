@@ -18,19 +18,22 @@ func TestCommandsNameTheConfigurationsDifference(t *testing.T) {
 		before := fmt.Sprint(s.lastVersion().Number)
 
 		s.says("is back", "rollback", "main", "--to", before, "--yes", "--keep-config")
+		s.says("is back", "rollback", "main", "--to", before, "--yes")
 		s.warns(false, "earlier configuration")
 		s.hasConfig(week)
 		s.has(l, 2)
 
-		s.says("is back", "rollback", "main", "--to", before, "--yes")
+		s.refuses("contradict", "rollback", "main", "--to", before, "--yes", "--restore-config", "--keep-config")
+		s.says("is back", "rollback", "main", "--to", before, "--yes", "--restore-config")
 		s.warns(true, `earlier configuration, which differs in "label_timeout"`)
-		s.warns(true, "add --keep-config")
 		s.hasConfig(first)
 
 		other := `{"method": "perceptron", "converter": {"num_rules": [{"key": "*", "type": "num"}]}}`
 		s.says(`"method"`, "update", "main", "--config", s.file(other), "--yes")
 		s.refuses("nothing was changed", "rollback", "main", "--to", before, "--yes", "--keep-config")
 		s.hasConfig(other)
+		s.says("is back", "rollback", "main", "--to", before, "--yes")
+		s.hasConfig(first)
 	})
 }
 

@@ -197,9 +197,10 @@ func describe(v versions.Version) string {
 // rollbackOptions are the options of "model rollback".
 type rollbackOptions struct {
 	commonOptions
-	skipRecords command.Option[bool]
-	to          string
-	keepConfig  bool
+	skipRecords   command.Option[bool]
+	to            string
+	keepConfig    bool
+	restoreConfig bool
 }
 
 func (o *rollbackOptions) flags() []cli.Flag {
@@ -211,7 +212,11 @@ func (o *rollbackOptions) flags() []cli.Flag {
 		},
 		&cli.BoolFlag{
 			Name: "keep_config", Destination: &o.keepConfig,
-			Usage: "keep the present configuration instead of returning to the earlier one, or fail if the earlier model does not fit it",
+			Usage: "fail if the earlier model does not fit the present configuration, instead of returning to the earlier one",
+		},
+		&cli.BoolFlag{
+			Name: "restore_config", Destination: &o.restoreConfig,
+			Usage: "return to the earlier configuration even if the earlier model fits the present one",
 		},
 		&cli.StringFlag{
 			Name: "to", Destination: &o.to,
@@ -223,6 +228,9 @@ func (o *rollbackOptions) flags() []cli.Flag {
 func (o *rollbackOptions) parse([]string) error {
 	if o.to == "" {
 		return errors.New("--to VERSION or --to TIME is needed; jubatus model history lists the versions")
+	}
+	if o.keepConfig && o.restoreConfig {
+		return errors.New("--keep-config and --restore-config contradict each other")
 	}
 	return nil
 }

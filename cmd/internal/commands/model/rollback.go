@@ -80,7 +80,7 @@ func (c current) stage(client replace.Client, to target) (*wanted.Source, error)
 
 func (c current) rollBack(to target, o *rollbackOptions) (report string, err error) {
 	client := replace.Client{Waiter: c.waiter()}
-	present, err := client.Prepare(c.ctx, c.args[0], to.config, !o.keepConfig)
+	present, err := client.Prepare(c.ctx, c.args[0], to.config, o.restoreConfig)
 	if err == nil && present.Model.ID != c.model.ID {
 		err = replace.ErrOvertaken
 	}
@@ -126,12 +126,8 @@ func changedKeys(t replace.Target) string {
 
 // reconfiguration returns the warning for a rollback that changes the configuration.
 func reconfiguration(t replace.Target) string {
-	text := fmt.Sprintf("%s also returns to the earlier configuration, which differs in %s, and does not answer while its servers restart",
+	return fmt.Sprintf("%s also returns to the earlier configuration, which differs in %s, and does not answer while its servers restart",
 		t.Name, changedKeys(t))
-	if !t.Needed {
-		text += ". To avoid that, add --keep-config"
-	}
-	return text
 }
 
 // readModel returns the whole model in some model files, or that for the first argument in a backup. typ may be empty.

@@ -103,6 +103,10 @@ func (s standalone) positions(limit time.Duration) (positions.Map, error) {
 }
 
 func (s standalone) rollBack(to target, o *rollbackOptions) (report string, err error) {
+	if o.restoreConfig {
+		return "", errors.New("nothing was changed, because --restore-config is for the models of a cluster. " +
+			"A standalone server gets its configuration when it starts")
+	}
 	if to, err = s.confirmRollback(s, to, o, ""); err != nil {
 		return "", err
 	}

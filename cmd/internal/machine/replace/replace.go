@@ -34,7 +34,6 @@ type Target struct {
 	// Restart is the configuration with which its servers must start again, or "" if they can continue.
 	Restart string
 	Broken  bool // that is because none of them can use the present model
-	Needed  bool // the data do not fit the stored configuration
 
 	Source *wanted.Source // set by Record
 }
@@ -62,12 +61,27 @@ func Same(a, b string) bool {
 	return errX == nil && errY == nil && config.Equal(x, y)
 }
 
-// sameColumns reports whether two valid configurations have the same declarations. A loaded model brings its own along,
-// but clear returns to those of the stored configuration.
-func sameColumns(a, b string) bool {
-	x, _ := config.Parse([]byte(a))
-	y, _ := config.Parse([]byte(b))
-	return declared.Same(x, y)
+// configFor returns the configuration of a model that gets data which were learned with another one. With exact, or if the data
+// need it, that is the other one. Otherwise the present one stays, apart from its declarations of columns: a loaded model
+// brings its own along, but clear returns to those of the stored configuration.
+func configFor(typ, present, learned string, exact bool) string {
+	if Same(present, learned) {
+		return present
+	}
+	if exact || !fits(typ, present, learned) {
+		return learned
+	}
+
+	own, _ := config.Parse([]byte(present)) // both are valid, because they fit
+	other, _ := config.Parse([]byte(learned))
+	combined := declared.WithColumnsOf(own, other)
+	switch {
+	case declared.Same(own, other):
+		return present
+	case config.Equal(combined, other): // which keeps the user's layout
+		return learned
+	}
+	return config.Encode(combined)
 }
 
 // fits reports whether servers with a configuration can load a model that was learned with another.
@@ -97,11 +111,10 @@ func (c Client) Prepare(ctx context.Context, name, learned string, exact bool) (
 		return t, err
 	}
 	t.Config = string(stored)
-	t.Needed = !fits(t.Model.Type, t.Config, learned) || !sameColumns(t.Config, learned)
-	switch {
-	case !Same(t.Config, learned) && (exact || t.Needed):
-		t.Restart = learned
-		err = c.Network.CheckConfig(ctx, c.Coordinator, t.Model, learned)
+	switch next := configFor(t.Model.Type, t.Config, learned, exact); {
+	case next != t.Config:
+		t.Restart = next
+		err = c.Network.CheckConfig(ctx, c.Coordinator, t.Model, next)
 	case t.Broken:
 		t.Restart = t.Config
 	}

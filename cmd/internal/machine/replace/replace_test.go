@@ -27,6 +27,7 @@ const (
 	reformatted = `{"columns":{"a":{"kind":"number","guessed":true}},"method":"AROW"}`
 	adjusted    = `{"method": "AROW", "columns": {"a": {"kind": "number", "guessed": true}}, "max_keys": 10}`
 	otherGuess  = `{"method": "AROW", "columns": {"a": {"kind": "text", "guessed": true}}}`
+	bothChanged = `{"method": "AROW", "columns": {"a": {"kind": "text", "guessed": true}}, "label_timeout": 2}`
 	otherMethod = `{"method": "PA", "columns": {"a": {"kind": "number", "guessed": true}}}`
 )
 
@@ -130,8 +131,8 @@ var file = wanted.Source{File: "file", Machine: "machine"}
 
 func TestPrepareDecidesWhetherServersRestart(t *testing.T) {
 	type decision struct {
-		restart                               string
-		needed, reconfigures, moreThanGuesses bool
+		restart                       string
+		reconfigures, moreThanGuesses bool
 	}
 	for _, tc := range []struct {
 		name          string
@@ -142,8 +143,9 @@ func TestPrepareDecidesWhetherServersRestart(t *testing.T) {
 		{name: "same configuration", learned: reformatted, exact: true},
 		{name: "fitting configuration", learned: adjusted},
 		{name: "fitting configuration, exact", learned: adjusted, exact: true, want: decision{restart: adjusted, reconfigures: true}},
-		{name: "other guess", learned: otherGuess, want: decision{restart: otherGuess, needed: true, reconfigures: true}},
-		{name: "other method", learned: otherMethod, want: decision{otherMethod, true, true, true}},
+		{name: "other guess", learned: otherGuess, want: decision{restart: otherGuess, reconfigures: true}},
+		{name: "other guess and adjusted", learned: bothChanged, want: decision{restart: otherGuess, reconfigures: true}},
+		{name: "other method", learned: otherMethod, want: decision{otherMethod, true, true}},
 		{name: "broken model", learned: adjusted, broken: true, want: decision{restart: stored}},
 	} {
 		simulate(t, tc.name, func(t *testing.T, r *rig) {
@@ -152,7 +154,7 @@ func TestPrepareDecidesWhetherServersRestart(t *testing.T) {
 			}
 			writes := r.fake.Writes()
 			target, err := r.Prepare(t.Context(), "spam", tc.learned, tc.exact)
-			got := decision{target.Restart, target.Needed, target.Reconfigures(), target.ChangesMoreThanGuesses()}
+			got := decision{target.Restart, target.Reconfigures(), target.ChangesMoreThanGuesses()}
 			if err != nil || got != tc.want {
 				t.Fatalf("Prepare decided %+v with the error %v, want %+v", got, err, tc.want)
 			}
