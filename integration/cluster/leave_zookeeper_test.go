@@ -133,7 +133,7 @@ func TestLeaveZooKeeper(t *testing.T) {
 	}
 	join := ""
 	for _, m := range x.Machines {
-		join = harness.NextMachine.FindStringSubmatch(m.Run(t, "sh", "-c", migrationCommand(t, "jubatus up --gateway-port")+" "+join))[1]
+		join = harness.NextMachine.FindStringSubmatch(m.Run(t, "sh", "-c", migrationCommand(t, "jubatus up --gateway-port")+" --invite "+join))[1]
 	}
 	compare := func(t *testing.T, m *movingModel, at *harness.Machine, name string) {
 		t.Helper()

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -169,10 +170,10 @@ func TestUpOptions(t *testing.T) {
 	harness.ExpectOutput(t, 1, "--sync is process, second or always", "up", "--sync", "often")
 	harness.ExpectOutput(t, 1, "--server_memory must be a size", "up", "--server_memory", "2")
 	audit := filepath.Join(t.TempDir(), "audit")
-	more := []string{"--sync", "always", "--server_memory", "1GB", "--audit", audit, "--http_origins", "https://example.com"}
+	more := []string{"--sync", "second", "--plain", "127.0.0.1=admin", "--server_memory", "1GB", "--audit", audit, "--http_origins", "https://example.com"}
 	s := harness.StartLocalMachine(t, more...)
 	harness.ExpectOutput(t, 0, "mail answers", "model", "create", "mail", "--type", "classifier")
-	s.Answers(t, "/v1/mail/get_status", "", 200, `"sync":"always"`)
+	s.Answers(t, "/v1/mail/get_status", "", 200, `"sync":"second"`)
 	s.Answers(t, "/v1/mail/get_status", "", 200, fmt.Sprintf(`"max_model":"%d"`, (1<<30-64<<20)/3))
 	s.Answers(t, "/v1/mail/clear", "[]", 200, "true", "Origin", "https://example.com")
 	if text, err := os.ReadFile(audit); !strings.Contains(string(text), `"method":"clear"`) {
@@ -184,11 +185,27 @@ func TestUpOptions(t *testing.T) {
 	harness.ExpectOutput(t, 0, "keeps what it has learned", "model", "update", "mail", "--config", config)
 	s.Answers(t, "/v1/mail/get_labels", "", 200, `{"ham":1,"spam":1}`)
 
-	harness.Signal(t, &harness.Server{Program: s.Program}, syscall.SIGINT)
-	s.Exit(t)
-	s.Options = s.Options[:len(s.Options)-len(more)]
-	s.Start(t)
-	if out := s.Out.String(); strings.Count(out, "warning: the previous start had --") != 4 || !strings.Contains(out, "--sync always") {
+	bare := slices.Clip(s.Options[:len(s.Options)-len(more)])
+	restart := func(sync string, options ...string) {
+		t.Helper()
+		harness.Signal(t, &harness.Server{Program: s.Program}, syscall.SIGINT)
+		s.Exit(t)
+		s.Options = append(bare, options...)
+		s.Start(t)
+		poll.Until(t, "the server has --sync "+sync, func() bool {
+			_, status := s.Request("/v1/mail/get_status", "")
+			return strings.Contains(status, `"sync":"`+sync+`"`)
+		})
+	}
+	restart("second", "--plain", "127.0.0.1=read")
+	if out := s.Out.String(); strings.Count(out, "warning: the previous start had --") != 2 || strings.Count(out, "continues from") != 2 {
 		t.Errorf("a start without the options prints\n%.1000s", out)
 	}
+	restart("second")
+	s.Answers(t, "/v1/mail/clear", "[]", 401, "needs the role admin")
+	if text, err := os.ReadFile(audit); !strings.Contains(string(text), `"method":"clear","allowed":false`) {
+		t.Errorf("after a start without options, the audit file has %q, %v", text, err)
+	}
+	restart("always", "--plain", "", "--audit", "", "--sync", "")
+	s.Answers(t, "/v1/mail/clear", "[]", 200, "true")
 }

@@ -49,7 +49,7 @@ func TestUpGuards(t *testing.T) {
 	options := func(dir string, more ...string) []string {
 		port := porttest.Reserve(t, 20)
 		return append([]string{
-			"up", "--dir", dir, "--address", "127.0.0.1", "--log_file", "-", "--gateway_port", "0",
+			"up", "--invite", "--dir", dir, "--address", "127.0.0.1", "--log_file", "-", "--gateway_port", "0",
 			"--coord_port", strconv.Itoa(port), "--port", strconv.Itoa(port + 3),
 		}, more...)
 	}

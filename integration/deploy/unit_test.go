@@ -53,6 +53,13 @@ func expectNoFailure(t *testing.T, all []*machine) {
 
 func TestUnit(t *testing.T) {
 	all, w := startCluster(t, current)
+	ordinary := all[0].shell.with("setpriv", "--reuid=65534", "--regid=65534", "--clear-groups", "jubatus")
+	ordinary.refuses(t, "another account", "call", "localhost:9197", "mail", "get_status")
+	ordinary.run(t, "health", "localhost:9197")
+	if journal := all[0].journal(t); strings.Contains(journal, "--join") {
+		t.Errorf("the journal has an invitation:\n%s", journal)
+	}
+
 	w.during(t, "keep a version and back up as root", allCalls, func(t *testing.T) {
 		w.jubatus.run(t, "model", "export", "mail", "/root/mail.jubatus")
 		w.jubatus.run(t, "model", "create", "copy", "--from", "/root/mail.jubatus")

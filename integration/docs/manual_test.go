@@ -105,7 +105,7 @@ func follow(t *testing.T, user *harness.ManualReader, page string) {
 func play(t *testing.T, user *harness.ManualReader, block codeBlock) {
 	t.Helper()
 	for _, step := range stepsOf(block.text) {
-		printed, err := user.Try(t, step.command)
+		printed, err := user.Try(t, inTerminal(t, step.command))
 		var exit *exec.ExitError
 		exitedWithOne := errors.As(err, &exit) && exit.ExitCode() == 1
 		asShown := err == nil

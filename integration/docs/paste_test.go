@@ -12,6 +12,7 @@ import (
 	"github.com/jubatus/jubatus-go/docs"
 	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/shell"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/shelltest"
 )
 
@@ -118,4 +119,14 @@ func TestPrintedCommandsCanBePasted(t *testing.T) {
 			t.Errorf("%s prints:\n%s", predict, got)
 		}
 	})
+}
+
+// inTerminal makes a command that starts a node write to a terminal, as it does for a reader. Only then does it print an invitation.
+func inTerminal(t *testing.T, command string) string {
+	t.Helper()
+	if !strings.HasPrefix(command, "jubatus up ") || strings.Contains(command, "|") {
+		return command
+	}
+	need.Tools(t, "script", "tr")
+	return "script -qec " + shell.Quote(strings.TrimSpace(command)) + " /dev/null </dev/null | tr -d '\\r'\n"
 }

@@ -113,10 +113,10 @@ func followReadme(t *testing.T, s shelltest.Shell, machines []*harness.Machine, 
 				if len(printed) != i+1 {
 					t.Fatalf("%d machines have printed %d join commands:\n%s", i+1, len(printed), output)
 				}
-				output += paste(t, s, m, strings.Replace(command, join, printed[i][1], 1))
+				output += paste(t, s, m, inTerminal(t, strings.Replace(command, join, printed[i][1], 1)))
 			}
 		default:
-			output += paste(t, s, first, command)
+			output += paste(t, s, first, inTerminal(t, command))
 		}
 	}
 	return output

@@ -65,7 +65,7 @@ func TestLaptop(t *testing.T) {
 	})
 	dir := filepath.Join(t.TempDir(), "[my] node")
 	log := filepath.Join(t.TempDir(), "my log")
-	guide := harness.ExpectOutput(t, 0, "this machine has 172.17.0.1 (docker0)", "up", "--daemon", "--dir", dir, "--sync", "always", "--log_file", log)
+	guide := harness.ExpectOutput(t, 0, "this machine has 172.17.0.1 (docker0)", "up", "--invite", "--daemon", "--dir", dir, "--sync", "always", "--log_file", log)
 	if !strings.Contains(guide, "--join 192.168.1.20:") || strings.Contains(guide, "172.") {
 		t.Fatalf("the guide has the wrong address:\n%s", guide)
 	}

@@ -58,7 +58,8 @@ func NodeOf(m coordination.Machine) Node {
 			m.Dir = target // the --dir that it was started with
 		}
 	}
-	return Node{m, m.Options(), m.IsService()}
+	options, _ := m.Options() // they only complete the advice
+	return Node{m, options, m.IsService()}
 }
 
 // Runs reports whether a process of a node is running.

@@ -70,7 +70,10 @@ func ownCertificates(ctx context.Context, m *coordination.Machine, addr string) 
 // loopbackCertificates returns the directory with a machine's certificates if an address is that of its gateway on
 // loopback, and has no role without them, as in containers. m may be nil.
 func loopbackCertificates(m *coordination.Machine, addr string) string {
-	if m == nil || addr != m.LocalGateway() && addr != net.JoinHostPort("127.0.0.1", strconv.Itoa(m.Gateway())) || !access.RefusesLoopback(m.Options()["plain"]) {
+	if m == nil || addr != m.LocalGateway() && addr != net.JoinHostPort("127.0.0.1", strconv.Itoa(m.Gateway())) {
+		return ""
+	}
+	if options, err := m.Options(); err != nil || !access.RefusesLoopback(options["plain"]) {
 		return ""
 	}
 	return m.TLS()

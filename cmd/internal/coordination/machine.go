@@ -136,15 +136,23 @@ func (m *Machine) Write() error {
 
 const optionsFile = "options.json"
 
-// Options returns those that the last start has recorded, by name, or none.
-func (m *Machine) Options() (options map[string]string) {
-	if text, err := os.ReadFile(filepath.Join(m.Dir, optionsFile)); err != nil || json.Unmarshal(text, &options) != nil {
-		return nil
+// Options returns those that the last start has recorded, by name, or none if there was no such start.
+func (m *Machine) Options() (options map[string]string, err error) {
+	path := filepath.Join(m.Dir, optionsFile)
+	text, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
 	}
-	return options
+	if err == nil {
+		err = json.Unmarshal(text, &options)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("cannot read the options of the last start: %w. Delete %s, and give all options again", err, path)
+	}
+	return options, nil
 }
 
-// RecordOptions records the options of a start that has succeeded.
+// RecordOptions records the options of a start.
 func (m *Machine) RecordOptions(options map[string]string) error {
 	text, _ := json.Marshal(options) // it has only strings
 	return files.Update(filepath.Join(m.Dir, optionsFile), append(text, '\n'))

@@ -13,8 +13,8 @@ import (
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
-// upOptions make certificates expire and members be replaced within the test.
-var upOptions = []string{"--certificate_lifetime", "60s", "--replace_after", "6s"}
+// upOptions print an invitation, and make certificates expire and members be replaced within the test.
+var upOptions = []string{"--invite", "--certificate_lifetime", "60s", "--replace_after", "6s"}
 
 // NextMachine finds the command for the next machine in the output of "jubatus up".
 var NextMachine = regexp.MustCompile(`jubatus up (--join \S+)`)

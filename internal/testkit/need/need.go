@@ -53,14 +53,14 @@ func Tools(t testing.TB, names ...string) {
 // debianPackage returns the name of the package that has a program.
 func debianPackage(program string) string {
 	switch program {
-	case "cat", "cut", "ls", "mkdir", "paste", "rm", "seq", "sleep", "tail", "tee", "true", "truncate", "uniq":
+	case "cat", "cut", "ls", "mkdir", "paste", "rm", "seq", "sleep", "tail", "tee", "tr", "true", "truncate", "uniq":
 		return "coreutils"
 	case "nsenter", "unshare":
 		return "util-linux"
 	}
 	return cmp.Or(map[string]string{
 		"etcd": "etcd-server", "etcdctl": "etcd-client", "ip": "iproute2", "nginx": "nginx-light", "node": "nodejs",
-		"promtool": "prometheus", "sh": "dash", "java": "default-jre-headless", "qemu-aarch64": "qemu-user",
+		"promtool": "prometheus", "script": "bsdutils", "sh": "dash", "java": "default-jre-headless", "qemu-aarch64": "qemu-user",
 	}[program], program)
 }
 

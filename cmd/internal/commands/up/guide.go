@@ -14,15 +14,6 @@ import (
 	"github.com/jubatus/jubatus-go/visor/enroll"
 )
 
-// started records a start that has succeeded, and returns its guide.
-func (r *run) started(ctx context.Context, c coord.Coordinator, gateway error) string {
-	guide := r.guide(ctx, c, gateway)
-	if err := r.machine.RecordOptions(r.recorded()); err != nil {
-		guide += "The next start cannot warn of options that it lacks: " + err.Error() + "\n"
-	}
-	return guide
-}
-
 // guide returns what the user can do next.
 func (r *run) guide(ctx context.Context, c coord.Coordinator, gateway error) string {
 	m := r.machine
@@ -34,14 +25,7 @@ Other programs on this machine use another cluster, unless you set
    export JUBATUS_CLUSTER=%s JUBATUS_TLS=%s
 `, shell.Quote(m.Cluster()), shell.Quote(m.TLS()))
 	}
-	if r.secret == "" { // which replaces tokens, so that none is written to a container's log
-		command, err := invite(ctx, c, m)
-		if err == nil {
-			fmt.Fprintf(&b, "\nAdd a machine, by running this there within an hour:\n   %s\n", command)
-		} else {
-			fmt.Fprintf(&b, "\nThere is no command for adding a machine yet: %v. This prints one:\n   jubatus cert token\n", err)
-		}
-	}
+	b.WriteString(r.nextMachine(ctx, c))
 	b.WriteString(`
 Create a model, and print what a client on another machine needs:
    jubatus model create first --type classifier
@@ -58,6 +42,21 @@ Create a model, and print what a client on another machine needs:
 		fmt.Fprintf(&b, "Log: %s\n", log)
 	}
 	return b.String()
+}
+
+// nextMachine returns the part of the guide that says how to add a machine.
+func (r *run) nextMachine(ctx context.Context, c coord.Coordinator) string {
+	if !r.invite && r.secret != "" { // other machines join with the same secret
+		return ""
+	}
+	if !r.invite {
+		return "\nPrint the command that adds a machine:\n   jubatus cert token\n"
+	}
+	command, err := invite(ctx, c, r.machine)
+	if err != nil {
+		return fmt.Sprintf("\nThere is no command for adding a machine yet: %v. This prints one:\n   jubatus cert token\n", err)
+	}
+	return fmt.Sprintf("\nAdd a machine, by running this there within an hour:\n   %s\n", command)
 }
 
 // sameCluster reports whether two nodes on this computer are in one cluster. other may be nil.

@@ -28,7 +28,7 @@ type settings struct {
 	dir                string
 	voters             int
 	maxServers         int
-	daemon             bool
+	daemon, invite     bool
 	cluster            string // the list of machines
 	secretFile         string
 	log                string
@@ -48,11 +48,15 @@ const (
 	once      scope = iota // the machine's directory records the result
 	ofProcess              // it applies to this process, also when that continues in the background
 
-	// Options about access, durability and memory are not remembered: one that was deleted from a unit file
-	// must not continue to admit a network. They are recorded only for advice, as when a start lacks one.
-	lapsing
-	ofServers // it is also lapsing, and all servers get their option of the same name
+	lapsing // it also needs to be given at each start, and a start that lacks it says so
+
+	// Forgetting one of these options would silently weaken the machine, so it applies until it is given again.
+	remembered
+	ofServers // it is also remembered, and all servers get their option of the same name
 )
+
+// untilReset ends the help of a remembered option whose default is empty.
+const untilReset = `; remembered until "" resets it`
 
 // declaration is an option, whose flag has a destination.
 type declaration struct {
@@ -65,6 +69,7 @@ func newSettings() *settings {
 	s := &settings{agent: programs.AgentSettings()}
 	s.declared = []declaration{
 		{once, &cli.StringFlag{Name: "join", Usage: "join the cluster of another machine, which has printed `ADDRESS/TOKEN`", Destination: &s.join}},
+		{once, &cli.BoolFlag{Name: "invite", Usage: "print an invitation for the next machine even if the output is not a terminal", Destination: &s.invite}},
 		{once, &cli.StringFlag{Name: "address", Usage: "`ADDRESS`, host name or network interface at which other machines reach this one", Destination: &s.address}},
 		{once, &cli.StringFlag{Name: "advertise", Usage: "like --address, for an `ADDRESS` that this machine does not have, as behind published ports", Destination: &s.advertise}},
 		{lapsing, &cli.StringFlag{Name: "http_hosts", Usage: "further `NAME,...` by which clients reach this machine, also for its certificate", Destination: &s.agent.HTTPHosts}},
@@ -76,10 +81,10 @@ func newSettings() *settings {
 		{once, &cli.IntFlag{Name: "coord_port", Usage: "`PORT` of the coordination service, which also uses the next one", DefaultText: strconv.Itoa(coordPort), Destination: &s.coord}},
 		{ofProcess, &cli.StringFlag{Name: "dir", Usage: "`DIR` for certificates and data; default: ~/.local/state/jubatus/up", Destination: &s.dir}},
 		{ofProcess, &cli.IntFlag{Name: "voters", Usage: "how many machines coordinate a new cluster: 3, 5 or 7", Value: 3, Destination: &s.voters}},
-		{lapsing, &cli.StringFlag{Name: "plain", Usage: "`NETWORK=ROLE,...` of clients that may call without TLS, as in 10.0.0.0/8=write", Destination: &s.agent.Plain}},
+		{remembered, &cli.StringFlag{Name: "plain", Usage: "`NETWORK=ROLE,...` of clients that may call without TLS, as in 10.0.0.0/8=write" + untilReset, Destination: &s.agent.Plain}},
 		{lapsing, &cli.StringFlag{Name: "http_origins", Usage: "web pages that may call the gateway: `https://HOST:PORT,...`", Destination: &s.agent.HTTPOrigins}},
-		{lapsing, &cli.StringFlag{Name: "audit", Usage: "`FILE` to record administrators' commands and calls, and refusals, in", Destination: &s.agent.Audit}},
-		{ofServers, &cli.StringFlag{Name: "sync", Usage: "what answered updates survive on this machine: process (kill -9), second or always (power failures)", DefaultText: "always", Destination: new(string)}},
+		{remembered, &cli.StringFlag{Name: "audit", Usage: "`FILE` to record administrators' commands and calls, and refusals, in" + untilReset, Destination: &s.agent.Audit}},
+		{ofServers, &cli.StringFlag{Name: "sync", Usage: "what answered updates survive on this machine: process (kill -9), second or always (power failures); remembered", DefaultText: "always", Destination: new(string)}},
 		{lapsing, &cli.StringFlag{Name: "server_memory", Usage: "the `SIZE` of the memory for each server, such as 2GB or 30%; its model may have about a third; default: the machine's", Destination: &s.serverMemory}},
 		{ofProcess, &cli.StringFlag{Name: "log_file", Usage: "`FILE` to log to, or - for standard output; default: log in DIR", Destination: &s.log}},
 		{ofProcess, &cli.StringFlag{Name: "log_format", Usage: "text or json", Value: "text", Destination: &s.agent.LogFormat}},
@@ -135,7 +140,7 @@ func (d declaration) isDefault() bool {
 	return *f.Destination == f.Value
 }
 
-// recorded returns the options that the machine's directory records: the lapsing ones, and those that
+// recorded returns the options that the machine's directory records: the lapsing and remembered ones, and those that
 // the same start needs besides them and --dir.
 func (s *settings) recorded() map[string]string {
 	all := s.values(lapsing)
@@ -155,14 +160,29 @@ func (s *settings) again() []string {
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		args = append(args, "--"+name+"="+values[name])
 	}
+	if s.invite {
+		args = append(args, "--invite")
+	}
 	return args
+}
+
+// recall gives the remembered options that are not set their values of the previous start, and returns a note for each.
+func (s *settings) recall(before map[string]string, isSet func(name string) bool) (notes []string) {
+	for _, d := range s.declared {
+		name := d.flag.Names()[0]
+		if d.scope >= remembered && !isSet(name) && before[name] != "" {
+			*d.flag.(*cli.StringFlag).Destination = before[name]
+			notes = append(notes, fmt.Sprintf(`--%s %s continues from an earlier start; --%[1]s "" resets it`, name, shell.Quote(before[name])))
+		}
+	}
+	return notes
 }
 
 // lapsed returns a warning for each option of the previous start that this one lacks.
 func (s *settings) lapsed(before map[string]string) (warnings []string) {
-	now := s.values(lapsing)
-	for _, name := range slices.Sorted(maps.Keys(now)) {
-		if now[name] == "" && before[name] != "" {
+	for _, d := range s.declared {
+		name := d.flag.Names()[0]
+		if d.scope == lapsing && d.value() == "" && before[name] != "" {
 			warnings = append(warnings, fmt.Sprintf("the previous start had --%s %s, which applies only if it is given again", name, shell.Quote(before[name])))
 		}
 	}

@@ -1,12 +1,17 @@
 package up
 
 import (
+	"errors"
 	"maps"
+	"os"
+	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/command"
+	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
 )
 
 func parse(t *testing.T, args []string) *settings {
@@ -41,5 +46,17 @@ func TestOptionsReachTheDaemon(t *testing.T) {
 	}
 	if daemon.daemon || daemon.join != "" {
 		t.Errorf("it gets %q", given.again())
+	}
+}
+
+// A record that cannot be read may have had --plain, so a start must not go on without it.
+func TestDamagedOptionsAreAnError(t *testing.T) {
+	m := &coordination.Machine{Dir: t.TempDir(), Address: "127.0.0.1", Port: 1, CoordPort: 2}
+	if err := errors.Join(m.Write(), os.WriteFile(filepath.Join(m.Dir, "options.json"), []byte(`{"plain`), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	r := &run{settings: parse(t, []string{"up", "--dir", m.Dir})}
+	if _, err := r.previousOptions(); err == nil || !strings.Contains(err.Error(), "give all options again") {
+		t.Errorf("got %v", err)
 	}
 }

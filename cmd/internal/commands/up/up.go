@@ -20,6 +20,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/command"
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
 	"github.com/jubatus/jubatus-go/cmd/internal/programs"
+	"github.com/jubatus/jubatus-go/cmd/internal/progress"
 	"github.com/jubatus/jubatus-go/coord/member"
 	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/internal/procinfo"
@@ -68,15 +69,30 @@ type run struct {
 
 // main prepares the machine, and runs its agent.
 func (r *run) main(c *cli.Context) error {
+	before, err := r.previousOptions()
+	if err != nil {
+		return err
+	}
+	recalled := r.recall(before, c.IsSet)
 	if err := r.check(); err != nil {
 		return err
 	}
 	if err := r.prepare(c.Context); err != nil {
 		return err
 	}
-	for _, warning := range r.lapsed(r.machine.Options()) {
+	if err := r.machine.RecordOptions(r.recorded()); err != nil {
+		return fmt.Errorf("record the options for the next start: %w", err)
+	}
+	for _, note := range recalled {
+		fmt.Fprintln(r.stderr, note)
+	}
+	for _, warning := range r.lapsed(before) {
 		command.Warn(c, warning)
 	}
+
+	// Output that is no terminal may be a log, whose readers could add a machine with an invitation.
+	watched := progress.IsTerminal(r.stdout) && r.log != "-"
+	r.invite = r.invite || watched && r.secret == ""
 	if r.daemon {
 		defer r.printAddressNote() // after the guide, which names the address
 		return programs.Background(c.Context, r.again(), listedPort(r.machine), r.stdout, r.stderr)
@@ -85,7 +101,7 @@ func (r *run) main(c *cli.Context) error {
 	r.printAddressNote()
 	up := &programs.Up{
 		Settings: r.agentSettings(), StateDir: filepath.Join(r.machine.Dir, "agent"),
-		Voters: r.voters, ReplaceAfter: r.replaceAfter, Lifetime: r.lifetime, Members: r.machine.SetMembers, Guide: r.started,
+		Voters: r.voters, ReplaceAfter: r.replaceAfter, Lifetime: r.lifetime, Members: r.machine.SetMembers, Guide: r.guide,
 		Secret: r.secret, Gateway: r.machine.Gateway(), Models: filepath.Join(r.machine.Dir, "models"), ServerOptions: r.serverOptions,
 		Sources: r.machine.Sources(), ListedPort: listedPort(r.machine), MaxServers: r.machine.MaxServers,
 		New: r.machine.Joined && !folderOf(r.machine).used(),
@@ -97,6 +113,18 @@ func (r *run) main(c *cli.Context) error {
 		return err
 	}
 	return command.Exit(up.Run(r.stdout, r.stderr))
+}
+
+// previousOptions finds the machine's directory, and returns the options of its previous start, if there was one.
+func (r *run) previousOptions() (_ map[string]string, err error) {
+	if r.dir, err = r.directory(); err != nil {
+		return nil, err
+	}
+	m, err := coordination.ReadMachine(r.dir)
+	if m == nil {
+		return nil, err
+	}
+	return m.Options()
 }
 
 func (r *run) printAddressNote() {
@@ -137,9 +165,6 @@ func (r *run) check() (err error) {
 				return err
 			}
 		}
-	}
-	if r.dir, err = r.directory(); err != nil {
-		return err
 	}
 	if r.log != "-" {
 		r.agent.LogFile = r.log
