@@ -43,7 +43,7 @@ func ReadSaved(path string) (*File, error) {
 	dir := filepath.Dir(path)
 	if files.Planted(dir, content) || files.Planted(dir, entry) {
 		return nil, failure("%s belongs to another account, in a folder that everyone can write. "+
-			"If you trust the file, make the server's account its owner", path)
+			"If you trust the file, make the server's account its owner, or the folder private", path)
 	}
 	return read(r, size)
 }

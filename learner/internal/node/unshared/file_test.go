@@ -1,11 +1,8 @@
 package unshared
 
 import (
-	"io/fs"
 	"os"
-	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -38,36 +35,5 @@ func TestSizeOfADamagedModel(t *testing.T) {
 	p.must(os.WriteFile(p.SavePath, make([]byte, 1000), 0o600))
 	if size := ModelSize(p.SavePath); size != 0 {
 		t.Errorf("a damaged file has the size %d", size)
-	}
-}
-
-// ownedBy describes a file of the user with an id.
-type ownedBy struct {
-	fs.FileInfo
-	uid int
-}
-
-func (o ownedBy) Sys() any { return &syscall.Stat_t{Uid: uint32(o.uid)} }
-
-// The owner of a file matters only in a folder in which any user may have created it.
-func TestFilesOfOtherUsers(t *testing.T) {
-	p := newProcess(t)
-	private, public := t.TempDir(), t.TempDir()
-	p.must(os.Chmod(public, 0o700|os.ModeSticky))
-	self := os.Geteuid()
-
-	for name, test := range map[string]struct {
-		dir  string
-		uid  int
-		want bool
-	}{
-		"its own file in a public folder":  {public, self, false},
-		"another one in a public folder":   {public, self + 1, true},
-		"another one in a private folder":  {private, self + 1, false},
-		"another one in an unknown folder": {filepath.Join(private, "missing"), self + 1, true},
-	} {
-		if got := isOfOtherUser(test.dir, ownedBy{uid: test.uid}); got != test.want {
-			t.Errorf("%s: got %t, want %t", name, got, test.want)
-		}
 	}
 }
