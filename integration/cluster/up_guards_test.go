@@ -49,8 +49,8 @@ func TestUpGuards(t *testing.T) {
 	options := func(dir string, more ...string) []string {
 		port := porttest.Reserve(t, 20)
 		return append([]string{
-			"up", "--invite", "--dir", dir, "--address", "127.0.0.1", "--log_file", "-", "--gateway_port", "0",
-			"--coord_port", strconv.Itoa(port), "--port", strconv.Itoa(port + 3),
+			"up", "--dir", dir, "--address", "127.0.0.1", "--log_file", "-", "--gateway_port", "0",
+			"--coord_port", strconv.Itoa(port), "--port", strconv.Itoa(port + 3), "--invite",
 		}, more...)
 	}
 	join := func(options []string) (stop func(), out string) {
