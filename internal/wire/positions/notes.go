@@ -14,6 +14,7 @@ import (
 const (
 	noteSeparator = "#"
 	bookmarkNote  = "#last"    // See Bookmark.
+	epochNote     = "#epoch"   // See LeaderEpoch.
 	clearedNote   = "#cleared" // The source's position at the last clear.
 	gapNote       = "#gap/"    // It is followed by GENERATION/FROM; see Gap.
 )
@@ -69,6 +70,22 @@ func (m Map) Bookmark(source string) (Bookmark, bool) {
 		return Bookmark{}, false
 	}
 	return b, true
+}
+
+// SetLeaderEpoch notes the leader epoch of the record before an offset of a source.
+func (m Map) SetLeaderEpoch(source string, generation uint64, offset int64, epoch int32) {
+	m[source+epochNote] = Position{Generation: generation, Offset: offset, Since: strconv.Itoa(int(epoch))}
+}
+
+// LeaderEpoch returns the leader epoch of the record before a source's position, from which a broker can tell whether it
+// still has that record. There is none if the position has moved without a new note.
+func (m Map) LeaderEpoch(source string) (epoch int32, found bool) {
+	p, found := m.note(source, epochNote)
+	number, err := strconv.ParseInt(p.Since, 10, 32)
+	if !found || err != nil || p.Offset != m[source].Offset {
+		return 0, false
+	}
+	return int32(number), true
 }
 
 // NoteClear records that the model has forgotten all records before its positions.

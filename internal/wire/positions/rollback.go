@@ -23,6 +23,9 @@ func RolledBack(target, present Map, skip bool) Map {
 			if last, found := present.Bookmark(source); found {
 				next.SetBookmark(source, now.Generation, last)
 			}
+			if epoch, found := present.LeaderEpoch(source); found {
+				next.SetLeaderEpoch(source, now.Generation, now.Offset, epoch)
+			}
 		}
 	}
 

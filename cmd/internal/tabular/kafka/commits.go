@@ -50,6 +50,7 @@ func (c claim) metadata(active bool, since string) string {
 type commit struct {
 	offset   int64
 	metadata string
+	epoch    leaderEpoch // The epoch of the record before the offset.
 }
 
 // active reports whether a consumer may have processed records after the offset.
@@ -105,7 +106,7 @@ func (b brokers) commits(ctx context.Context, group string, meta topicMetadata) 
 		for _, topic := range response.Groups[i].Topics {
 			for _, p := range topic.Partitions {
 				err = cmp.Or(err, kerr.ErrorForCode(p.ErrorCode))
-				c := commit{p.Offset, *cmp.Or(p.Metadata, new(string))}
+				c := commit{p.Offset, *cmp.Or(p.Metadata, new(string)), epochFromWire(p.LeaderEpoch)}
 				own, claimed := c.claim()
 				// Brokers delete offsets with their topic, but a consumer may commit before it notices that.
 				deletedTopic := claimed && own.topic != meta.identity() && b.identities[own.topic]

@@ -123,7 +123,7 @@ func (m *member) hasRival(ctx context.Context) (bool, error) {
 func (m *member) commit(ctx context.Context, commits map[int32]commit) (err error) {
 	wanted := map[int32]kgo.EpochOffset{}
 	for number, c := range commits {
-		wanted[number] = kgo.EpochOffset{Epoch: -1, Offset: c.offset}
+		wanted[number] = kgo.EpochOffset{Epoch: c.epoch.wire(), Offset: c.offset}
 	}
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()

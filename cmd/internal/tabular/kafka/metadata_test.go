@@ -20,7 +20,7 @@ func TestMetadataOfReleases(t *testing.T) {
 		"jubatus active topic since owner since origin 0 stored true":        {true, true, ""},
 		"jubatus released topic t owner - origin 7 stored false since 1 day": {false, false, "1 day"},
 	} {
-		c := commit{7, metadata}
+		c := commit{offset: 7, metadata: metadata}
 		if got := (meaning{c.active(), c.processed(), c.since()}); got != want {
 			t.Errorf("%q means %+v, want %+v", metadata, got, want)
 		}

@@ -22,7 +22,7 @@ type outcomes struct {
 	log      *slog.Logger
 	counters *counters
 
-	seen     offsets // The offset after the last record that was read, so that one that is read again does not count twice.
+	seen     map[int32]logPlace // The last record that was read in each partition, so that one that is read again does not count twice.
 	unusable unusableRun
 	warnings rate.Sometimes
 	report   outcomeReport
@@ -47,7 +47,7 @@ func newOutcomes(ctx context.Context, b brokers, input dataset.Options, log *slo
 		rows:     newRowParser(input),
 		log:      log,
 		counters: counts,
-		seen:     offsets{},
+		seen:     map[int32]logPlace{},
 		report:   outcomeReport{began: time.Now(), warned: map[join.Kind]bool{}},
 		warnings: rate.Sometimes{First: display.MaxWarnings, Interval: warningPeriod},
 	}, nil
@@ -187,9 +187,11 @@ func (o *outcomes) add(x *item) {
 	o.Advance(int(x.Partition), x.at, x.decodedAt)
 	o.unusable.add(x)
 
-	unseen := x.Offset >= o.seen[x.Partition]
+	place := logPlace{x.LeaderEpoch, x.Offset}
+	last, hasRead := o.seen[x.Partition]
+	unseen := !hasRead || place.after(last)
 	if unseen {
-		o.seen[x.Partition] = x.Offset + 1
+		o.seen[x.Partition] = place
 	}
 	switch {
 	case x.state == pending:

@@ -17,6 +17,7 @@ import (
 
 func TestResume(t *testing.T) {
 	own := func(origin int64) string { return claim{"t", "m", origin, true}.metadata(true, "") }
+	committed := func(offset int64, metadata string) *commit { return &commit{offset: offset, metadata: metadata} }
 	at := func(offset int64) *positions.Position { return &positions.Position{Generation: 3, Offset: offset} }
 	for name, c := range map[string]struct {
 		storedProgress
@@ -29,19 +30,19 @@ func TestResume(t *testing.T) {
 		"expired offsets after a clear":     {storedProgress{position: at(40), cleared: 40}, 40, 3, ""},
 		"a new group":                       {storedProgress{position: at(40), newGroup: true}, 40, 3, ""},
 		"a new group after a clear":         {storedProgress{position: at(40), newGroup: true, cleared: 30}, 0, 4, "before 30 again"},
-		"a mirror with the last record":     {storedProgress{commit: &commit{30, own(20)}, copied: true, knowsCopy: true, position: at(40)}, 40, 3, ""},
-		"a mirror without it":               {storedProgress{commit: &commit{30, own(20)}, copied: true, knowsCopy: true}, 30, 0, "from another cluster"},
+		"a mirror with the last record":     {storedProgress{commit: committed(30, own(20)), copied: true, knowsCopy: true, position: at(40)}, 40, 3, ""},
+		"a mirror without it":               {storedProgress{commit: committed(30, own(20)), copied: true, knowsCopy: true}, 30, 0, "from another cluster"},
 		"a mirror without offsets either":   {storedProgress{knowsCopy: true}, 0, 0, "another topic of this name"},
-		"a mirror for an emptied model":     {storedProgress{commit: &commit{30, own(0)}, copied: true}, 0, 0, ""},
-		"a rollback":                        {storedProgress{commit: &commit{90, own(0)}, position: at(40)}, 40, 3, ""},
-		"a kill before the commit":          {storedProgress{commit: &commit{30, own(0)}, position: at(40)}, 40, 3, ""},
-		"a rollback to before the consumer": {storedProgress{commit: &commit{90, own(20)}}, 20, 0, "where the group began"},
-		"an upgrade from 1.4.0":             {storedProgress{commit: &commit{90, "jubatus released"}}, 90, 0, ""},
-		"a rolling upgrade":                 {storedProgress{commit: &commit{90, "jubatus active"}, position: at(40)}, 90, 3, ""},
-		"an old group of 1.4.0":             {storedProgress{commit: &commit{10, "jubatus released"}, position: at(40)}, 40, 3, ""},
-		"another model's group":             {storedProgress{commit: &commit{90, claim{"t", "other", 20, true}.metadata(false, "")}}, 0, 0, ""},
-		"--since, later":                    {storedProgress{commit: &commit{90, "jubatus moved since 1h"}, position: at(40)}, 90, 4, "never learns the offsets from 40 to 89"},
-		"Kafka's tools, earlier":            {storedProgress{commit: &commit{10, ""}, position: at(40)}, 10, 4, "from 10 to 39 again"},
+		"a mirror for an emptied model":     {storedProgress{commit: committed(30, own(0)), copied: true}, 0, 0, ""},
+		"a rollback":                        {storedProgress{commit: committed(90, own(0)), position: at(40)}, 40, 3, ""},
+		"a kill before the commit":          {storedProgress{commit: committed(30, own(0)), position: at(40)}, 40, 3, ""},
+		"a rollback to before the consumer": {storedProgress{commit: committed(90, own(20))}, 20, 0, "where the group began"},
+		"an upgrade from 1.4.0":             {storedProgress{commit: committed(90, "jubatus released")}, 90, 0, ""},
+		"a rolling upgrade":                 {storedProgress{commit: committed(90, "jubatus active"), position: at(40)}, 90, 3, ""},
+		"an old group of 1.4.0":             {storedProgress{commit: committed(10, "jubatus released"), position: at(40)}, 40, 3, ""},
+		"another model's group":             {storedProgress{commit: committed(90, claim{"t", "other", 20, true}.metadata(false, ""))}, 0, 0, ""},
+		"--since, later":                    {storedProgress{commit: committed(90, "jubatus moved since 1h"), position: at(40)}, 90, 4, "never learns the offsets from 40 to 89"},
+		"Kafka's tools, earlier":            {storedProgress{commit: committed(10, ""), position: at(40)}, 10, 4, "from 10 to 39 again"},
 	} {
 		c.owner, c.storing = "m", true
 		r := c.resume()

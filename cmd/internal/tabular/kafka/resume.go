@@ -60,7 +60,7 @@ func (k storedProgress) resume() resumption {
 
 	case !k.storing:
 		// Only the group knows what has been processed.
-		r.start = start{offset: c.offset}
+		r.start = start{offset: c.offset, epoch: c.epoch}
 		r.origin = claim.origin
 
 	case !c.byConsumer():
@@ -79,7 +79,10 @@ func (k storedProgress) resume() resumption {
 
 	case !claim.stored && mayBeOwn:
 		// The model has learned up to the commit without storing a position, so only the commit shows how far.
-		r.start = start{offset: max(c.offset, r.offset)}
+		r.start = start{offset: r.offset}
+		if c.offset >= r.offset {
+			r.start = start{offset: c.offset, epoch: c.epoch}
+		}
 		r.origin = c.offset
 		r.since = c.since()
 

@@ -193,7 +193,11 @@ func (s *session) step(ctx context.Context) error {
 		return err
 	}
 
-	if err := s.fill(ctx); err != nil {
+	err := s.fill(ctx)
+	if lost, truncated := errors.AsType[errTruncated](err); truncated {
+		s.goBack(lost)
+		return nil
+	} else if err != nil {
 		return err
 	}
 	if err := s.settle(); err != nil || s.positionsUnknown {

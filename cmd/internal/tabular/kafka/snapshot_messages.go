@@ -76,6 +76,9 @@ func (s *snapshot) await() (*item, error) {
 		if err == nil {
 			err = cmp.Or(d.reader.await(s.ctx), s.readError(snapshotPatience))
 		}
+		if lost, truncated := errors.AsType[errTruncated](err); truncated {
+			err = s.goBack(lost)
+		}
 		switch _, paused := errors.AsType[pause](err); {
 		case err == nil:
 			healthy = time.Now()

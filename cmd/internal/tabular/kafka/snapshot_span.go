@@ -67,7 +67,12 @@ func (s *snapshot) seekAll() error {
 
 		from := positions.Position{Generation: r.generation, Offset: r.offset, Since: r.since}
 		s.spans[number] = &span{from: from, continued: k.position != nil}
-		cursor := s.seek(number, start{offset: max(r.offset, first[number]), lenient: true})
+		begin := start{offset: first[number], lenient: true}
+		if r.offset >= first[number] {
+			begin = start{offset: r.offset, lenient: true}.withEvidence(s.topic.learned, source, r.generation)
+		}
+		cursor := s.seek(number, begin)
+		cursor.unverified = k.position != nil
 		cursor.limit = end[number]
 		cursor.gaps = known.Gaps(source, from)
 	}
@@ -84,7 +89,7 @@ func (s *snapshot) moves(known positions.Map) (map[int32]*commit, error) {
 
 	from, err := s.offsetsForTime(s.ctx, s.name, s.numbers(), s.topic.sinceTime.UnixMilli())
 	for number, offset := range from {
-		all[number] = &commit{offset, markMoved + markSince + s.topic.since}
+		all[number] = &commit{offset: offset, metadata: markMoved + markSince + s.topic.since}
 	}
 	return all, err
 }
@@ -115,6 +120,9 @@ func Reached(t *table.Table) positions.Request {
 		to := span.from
 		to.Offset = min(cursor.position(), cursor.limit)
 		r.Ranges = append(r.Ranges, positions.Range{Source: source, To: to})
+		if epoch := cursor.epochs.before(to.Offset); epoch.known {
+			notes.SetLeaderEpoch(source, to.Generation, to.Offset, epoch.number)
+		}
 		if span.read {
 			notes.SetBookmark(source, to.Generation, span.last)
 		}
