@@ -68,3 +68,27 @@ func TestBodyDuringWrite(t *testing.T) {
 		}
 	})
 }
+
+// The rest of an incomplete write precedes a body that was queued during that write.
+func TestBodyAfterIncompleteWrite(t *testing.T) {
+	near, far := net.Pipe()
+	defer far.Close()
+	c := &Client{nc: near, state: stateOpen, pending: map[uint32]*Call{}}
+	body := make([]byte, 2*busyBufferSize)
+	enqueue := func(method string, body []byte) {
+		c.mu.Lock()
+		if err := c.enqueue(&Call{}, method, []byte{0x90}, body); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	enqueue("small", nil)
+	small := c.beginWrite()
+	rest := bytes.Clone(small[3:])
+	enqueue("large", body)
+	c.mu.Unlock()
+	c.endWrite(small, 3, nil)
+	if next := c.beginWrite(); !bytes.Equal(next, rest) {
+		t.Errorf("the next write is % x, want % x", next, rest)
+	}
+}

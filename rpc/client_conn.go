@@ -294,6 +294,8 @@ func (c *Client) endWrite(buf []byte, n int, err error) {
 	c.lastWriteIncomplete = n < len(buf)
 	switch {
 	case c.state == stateClosed:
+	case c.lastWriteIncomplete && (c.writingQueuedBuffer || len(c.queuedBuffers) > 0):
+		c.queuedBuffers = slices.Insert(c.queuedBuffers, 0, buf[n:])
 	case c.lastWriteIncomplete:
 		c.out = append(buf[n:], c.out...)
 	case !c.writingQueuedBuffer && cap(buf) <= largeBufferSize && !c.opt.Memory.Scarce():
