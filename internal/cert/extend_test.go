@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"crypto/rand"
 	"crypto/x509"
+	"errors"
+	"os"
 	"path/filepath"
 	"testing"
 	"time"
@@ -75,5 +77,32 @@ func TestExtendKeepsTheCertificates(t *testing.T) {
 	}
 	if presented := nodes[0].current().server.Certificates[0].Certificate[1]; !bytes.Equal(presented, extended.Raw) {
 		t.Error("a node presents the earlier authority")
+	}
+}
+
+func TestExtendKeepsOtherAuthorities(t *testing.T) {
+	a, company := expiredAuthority(t), newAuthority(t)
+	own, key, err := a.PEM()
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := t.TempDir()
+	if err := errors.Join(Write(dir, append(own, encodeCert(company.cert.Raw)...), nil, nil), files.Replace(filepath.Join(dir, AuthorityKeyFile), key)); err != nil {
+		t.Fatal(err)
+	}
+
+	if err := Extend(dir); err != nil {
+		t.Fatal(err)
+	}
+	text, err := os.ReadFile(filepath.Join(dir, AuthorityFile))
+	trusted := parseAll(text)
+	if len(trusted) != 2 || !trusted[0].NotAfter.Equal(authorityEnd) || !trusted[1].Equal(company.cert) {
+		t.Errorf("the file has %d authorities, error %v", len(trusted), err)
+	}
+
+	// A machine that joins another cluster no longer trusts them.
+	text, err = WithOtherAuthorities(dir, newAuthority(t).cert.Raw)
+	if n := len(parseAll(text)); n != 1 {
+		t.Errorf("another cluster gets %d authorities, error %v", n, err)
 	}
 }

@@ -140,8 +140,11 @@ func Join(ctx context.Context, i Invitation, dir, address string, record func(Me
 	if err := answer.Err(); err != nil {
 		return refused(err)
 	}
-	authorities := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: authority})
-	if err := cert.Verify(authorities, certificate); err != nil {
+	if err := cert.Verify(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: authority}), certificate); err != nil {
+		return fmt.Errorf("join the cluster at %s: %w", i.Addr, err)
+	}
+	authorities, err := cert.WithOtherAuthorities(dir, authority)
+	if err != nil {
 		return fmt.Errorf("join the cluster at %s: %w", i.Addr, err)
 	}
 	if err := record(Membership{Address: address, Members: strings.Split(members, ",")}); err != nil {
