@@ -42,7 +42,8 @@ func TestFindIssuer(t *testing.T) {
 		"one that has left":              {roster: roster, port: 4, left: true},
 		"the roster is not known":        {port: 2, member: "B", want: actives[1]},
 		"a cluster without a manifest":   {roster: legacy, port: 2, member: "B", want: actives[1]},
-		"an unknown address":             {roster: legacy, port: 4},
+		"an unknown address":             {roster: legacy, port: 4, away: true},
+		"it is away, like the roster":    {port: 3, member: "C", away: true},
 	} {
 		id := issuer.Server{Address: at(test.port).String(), Member: test.member}.ID(issuedKey)
 		got, err := findServerByPredictionID("c", actives, test.roster, []byte(id))
