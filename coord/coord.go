@@ -65,7 +65,8 @@ type Coordinator interface {
 	// Create creates a node and returns its path, which for a sequential node
 	// is longer than the one given. It returns ErrExists if the node exists.
 	// Ephemeral and sequential nodes belong to the current session; if there is
-	// none, it returns ErrNoSession.
+	// none, it returns ErrNoSession. For a sequential node, it may return
+	// ErrUncertain if the service's answer was lost.
 	Create(ctx context.Context, path string, data []byte, kind Kind) (string, error)
 
 	// Delete deletes a node if it exists.

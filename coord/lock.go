@@ -161,7 +161,9 @@ func (l *Lock) acquireWithRetries(ctx context.Context, prefix string, limit time
 		if err == nil {
 			return got, nil
 		}
-		if l.AwaitSession && limit > 0 && errors.Is(err, ErrNoSession) {
+		// After a lost answer, the next attempt deletes the node that this one may have created.
+		awaitsSession := l.AwaitSession && errors.Is(err, ErrNoSession)
+		if limit > 0 && (awaitsSession || errors.Is(err, ErrUncertain)) {
 			select {
 			case <-time.After(retryPause):
 				continue

@@ -250,3 +250,29 @@ func TestLockAwaitsSession(t *testing.T) {
 		}
 	})
 }
+
+// unanswered loses the answer to its first Create.
+type unanswered struct {
+	coord.Coordinator
+	lost bool
+}
+
+func (u *unanswered) Create(ctx context.Context, path string, data []byte, kind coord.Kind) (string, error) {
+	made, err := u.Coordinator.Create(ctx, path, data, kind)
+	if !u.lost {
+		u.lost = true
+		return "", coord.ErrUncertain
+	}
+	return made, err
+}
+
+func TestLockRetriesAfterALostAnswer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		_, c := cluster(t)
+		dir := coord.ConfigLockPath("classifier", "c")
+		locked, err := coord.NewLock(&unanswered{Coordinator: c}, dir).RLock(t.Context(), coord.ConfigLockLimit)
+		if nodes, _ := c.Children(t.Context(), dir); !locked || len(nodes) != 1 {
+			t.Errorf("locked %v with the nodes %q, error %v", locked, nodes, err)
+		}
+	})
+}

@@ -93,7 +93,7 @@ func (c *Client) Create(ctx context.Context, path string, data []byte, kind coor
 	return strings.TrimPrefix(made, c.root), nil
 }
 
-// createSequential creates a sequential node. If the answer is lost, it returns an error, although the node may exist:
+// createSequential creates a sequential node. If the answer is lost, it returns ErrUncertain, as the node may exist:
 // another attempt could create a second node.
 //
 // If the context ends first, the node may still be created, even after the caller has looked for it. It is then deleted
@@ -114,6 +114,9 @@ func (c *Client) createSequential(ctx context.Context, prefix string, data []byt
 		return path, nil
 	})
 	returned <- err
+	if lostConnection(err) {
+		err = fmt.Errorf("%w: %w", coord.ErrUncertain, err)
+	}
 	return path, at(prefix, err)
 }
 
