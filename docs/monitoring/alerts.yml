@@ -12,7 +12,8 @@ groups:
           summary: "{{ $labels.instance }} does not answer"
           action: >-
             Look at the process's log and machine. An agent restarts servers that have crashed, but not those that
-            hang.
+            hang. If you have removed the process or a machine, delete that machine's agent from Prometheus's
+            configuration, because Prometheus keeps the last targets of an agent that does not answer.
 
       - alert: JubatusNoTargets
         expr: absent(up{job="jubatus"})

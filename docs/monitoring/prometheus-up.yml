@@ -17,6 +17,7 @@ scrape_configs:
       credentials_file: token
 
     # Each agent lists all servers, gateways and agents of the cluster. Name several, so that one may be down.
+    # Delete the line of a machine that you remove, or Prometheus keeps that agent's last list.
     http_sd_configs:
       - {url: "https://192.168.0.11:9198/targets", tls_config: *tls, authorization: *token}
       - {url: "https://192.168.0.12:9198/targets", tls_config: *tls, authorization: *token}
