@@ -35,16 +35,10 @@ func CreateIDGenerator(ctx context.Context, c Coordinator, typ, name string) err
 	return nil
 }
 
-// NextID returns an id that no other call in the cluster returns. The first is 1.
+// NextID returns the generator's next number. The first is 1. If there is no generator, the error wraps ErrNoNode. Servers
+// use IDs, which also copes with a generator that has gone back.
 func NextID(ctx context.Context, c Coordinator, typ, name string) (uint64, error) {
 	version, err := c.Set(ctx, IDGeneratorPath(typ, name), idData)
-	if errors.Is(err, ErrNoNode) {
-		// The generator's node is missing, because the tree was cleared. Create it again: ids then start from 1, as they
-		// would after a restart of the servers.
-		if err = CreateIDGenerator(ctx, c, typ, name); err == nil {
-			version, err = c.Set(ctx, IDGeneratorPath(typ, name), idData)
-		}
-	}
 	if err != nil {
 		return 0, fmt.Errorf("Failed to create id: %w", err)
 	}

@@ -87,6 +87,9 @@ func ConfigLockPath(typ, name string) string { return ClusterPath(typ, name) + "
 // counter; see NextID.
 func IDGeneratorPath(typ, name string) string { return ClusterPath(typ, name) + "/id_generator" }
 
+// IDEraPath returns the path of the node with the era of a cluster's ids; see IDs. It is missing in the first era.
+func IDEraPath(typ, name string) string { return ClusterPath(typ, name) + "/id_era" }
+
 // IsIDGenerator reports whether a path is the IDGeneratorPath of any cluster.
 func IsIDGenerator(path string) bool { return isClusterPathWithSuffix(path, "/id_generator") }
 

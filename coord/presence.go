@@ -41,6 +41,13 @@ type Presence struct {
 	nodes []*managedNode // in the order added
 	locks []*Lock
 
+	// restorers are the functions of BeforeRejoining.
+	restorers []func(context.Context) error
+
+	// restoredSession is the first session, or the latest one for which the restorers have succeeded. Only runUpdater
+	// uses it.
+	restoredSession string
+
 	// allSessionIDs lists all sessions that this process has had. Only runUpdater uses it.
 	allSessionIDs []string
 
@@ -152,6 +159,14 @@ func (p *Presence) KeepReadLock(l *Lock) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.locks = append(p.locks, l)
+}
+
+// BeforeRejoining makes p call restore in each new session, until it succeeds. The calls are in the order in which the
+// functions were added, and precede the creation of p's nodes.
+func (p *Presence) BeforeRejoining(restore func(context.Context) error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.restorers = append(p.restorers, restore)
 }
 
 // Deleted returns a channel that receives the path of each of p's nodes that another process deletes. If that node is a

@@ -43,6 +43,9 @@ func (p *Presence) reconcileNodesAndLocks() bool {
 	if !slices.Contains(p.allSessionIDs, session.ID) {
 		p.allSessionIDs = append(p.allSessionIDs, session.ID)
 	}
+	if !p.restore(session.ID) {
+		return false
+	}
 	p.mu.Lock()
 	nodes, locks := slices.Clone(p.nodes), slices.Clone(p.locks)
 	p.mu.Unlock()
@@ -59,6 +62,33 @@ func (p *Presence) reconcileNodesAndLocks() bool {
 			return false
 		}
 	}
+	return true
+}
+
+// restore calls the functions of BeforeRejoining if the session is new. It reports false if it must be retried.
+func (p *Presence) restore(session string) bool {
+	p.restoredSession = cmp.Or(p.restoredSession, session)
+	if p.restoredSession == session {
+		return true
+	}
+	p.mu.Lock()
+	restorers := slices.Clone(p.restorers)
+	p.mu.Unlock()
+
+	ctx, cancel := context.WithTimeout(p.ctx, attemptTimeout)
+	defer cancel()
+	for _, restore := range restorers {
+		err := restore(ctx)
+		if err == nil {
+			continue
+		}
+		if ctx.Err() == nil && err.Error() != p.lastFailure {
+			p.lastFailure = err.Error()
+			p.log.Error("this process cannot register again yet", "error", err)
+		}
+		return false
+	}
+	p.restoredSession = session
 	return true
 }
 

@@ -56,6 +56,9 @@ type cluster struct {
 	view     *coord.View
 	pool     *rpc.Pool
 
+	// ids is nil unless the service generates ids. createPresenceViewAndPool sets it.
+	ids *coord.IDs
+
 	// storedConfig is the cluster's configuration, as readLockAndFetchConfig has read it.
 	storedConfig string
 
@@ -105,6 +108,9 @@ func newCluster(o *Options, s *service.Service) *cluster {
 func (c *cluster) createPresenceViewAndPool() {
 	c.presence = coord.NewPresence(c.coordinator, c.Log)
 	c.view = coord.NewView(c.coordinator, c.Log)
+	if c.service.IDs {
+		c.ids = coord.FollowIDs(c.coordinator, c.Type, c.Name, c.Foreign)
+	}
 	timeout := c.CallTimeout()
 	expire := idle.Limit(time.Second, c.Access.Certs.Client)
 	c.pool = rpc.NewPool(rpc.PoolOptions{Conns: numPeerConnections, Expire: expire, Client: rpc.ClientOptions{
@@ -171,6 +177,9 @@ func (c *cluster) readLockAndFetchConfig(ctx context.Context, own string) (text,
 		return "", path, fmt.Errorf("%w: %s", errNoConfig, path)
 	}
 	c.storedConfig = string(stored)
+	if err == nil {
+		c.restoreOnZooKeeper(c.restoreTree)
+	}
 	return c.storedConfig, path, err
 }
 
@@ -329,6 +338,9 @@ func (c *cluster) shutdown() {
 	c.pool.Close()
 	if l := c.lostSessions.Load(); l != nil {
 		l.Close()
+	}
+	if c.ids != nil {
+		c.ids.Close()
 	}
 	c.view.Close()
 	if err := c.coordinator.Close(); err != nil {

@@ -24,9 +24,9 @@ var (
 )
 
 // NextID implements engine.Peers.
-func (c *cluster) NextID(ctx context.Context) (uint64, error) {
+func (c *cluster) NextID(ctx context.Context, floor uint64) (uint64, error) {
 	rpc.GiveWay(ctx)
-	return coord.NextID(ctx, c.coordinator, c.Type, c.Name)
+	return c.ids.Next(ctx, floor)
 }
 
 // Owners implements engine.Peers.

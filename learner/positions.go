@@ -14,7 +14,7 @@ func (n *Node) newConsumerService() *consumers.Service {
 	if c := n.cluster; c != nil {
 		server.Cluster = &consumers.Cluster{
 			Member: c.member, Linear: c.Mixer == mix.LinearMixer, Wanted: c.Versions.Name, Certs: c.Access.Certs,
-			Timeout: c.CallTimeout(), Advanced: func() { c.mixer.Updated(0) },
+			Timeout: c.CallTimeout(), Advanced: func() { c.mixer.Updated(0) }, Identified: c.keepClusterID,
 		}
 	}
 	return consumers.New(server)

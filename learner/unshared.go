@@ -15,7 +15,7 @@ func (n *Node) newLocalOnlyDataPersister() *unshared.Persister {
 	o := &n.opts
 	path, _ := n.files.pathFor(unshared.SaveID) // the id is valid
 	return unshared.New(unshared.Server{
-		Member: n.cluster.member, Divided: n.service.Divided, Foreign: o.Foreign,
+		Member: n.cluster.member, Divided: n.service.Divided, Foreign: o.Foreign, Restore: n.cluster.restoreOnZooKeeper,
 		State: o.State, ModelPath: o.ModelPath, DataDir: o.DataDir, SavePath: path, Now: o.Now, Log: n.log,
 		Model: unshared.Model{
 			Complete: func() bool { return n.journal.Ready() == nil },

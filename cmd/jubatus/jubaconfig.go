@@ -140,7 +140,13 @@ func (r *configTool) writeConfig(ctx context.Context, c coord.Coordinator) error
 		}
 		text = []byte(newmodel.Config(*r.typ, string(text), string(stored)))
 	}
-	if err := coord.WriteConfig(ctx, c, *r.typ, *r.name, text); err != nil {
+
+	// A missing configuration needs no lock. Servers may still run after the service has lost it.
+	_, err = c.Create(ctx, coord.ConfigPath(*r.typ, *r.name), text, coord.Persistent)
+	if err != nil {
+		err = coord.WriteConfig(ctx, c, *r.typ, *r.name, text)
+	}
+	if err != nil {
 		return err
 	}
 	r.log.Info("set config to zookeeper: " + coord.ConfigPath(*r.typ, *r.name))

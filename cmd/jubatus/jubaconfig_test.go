@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"context"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
@@ -107,7 +108,7 @@ func TestJubaconfigRefusedFiles(t *testing.T) {
 	}
 }
 
-// While servers hold the configuration, it cannot be changed.
+// While servers hold the configuration, it cannot be changed. One that the service has lost can be written again.
 func TestJubaconfigLocked(t *testing.T) {
 	x := newConfigTest(t)
 	path := x.file("config.json", "{}")
@@ -121,9 +122,12 @@ func TestJubaconfigLocked(t *testing.T) {
 		if ok, err := lock.TryRLock(t.Context()); !ok || err != nil {
 			t.Fatal(ok, err)
 		}
-		r := &configTool{typ: ptr("classifier"), name: ptr("c"), file: &path}
+		r := &configTool{typ: ptr("classifier"), name: ptr("c"), file: &path, log: slog.New(slog.DiscardHandler)}
 		tool := x.fake.Open()
 		defer tool.Close()
+		if err := r.writeConfig(t.Context(), tool); err != nil {
+			t.Errorf("write of a missing configuration: %v", err)
+		}
 		if err := r.writeConfig(t.Context(), tool); err == nil || err.Error() != "any user is using config?" {
 			t.Errorf("write: %v", err)
 		}

@@ -68,7 +68,7 @@ func (a *Anomaly) newID(c *engine.Call, b []byte) ([]byte, error) {
 func (a *Anomaly) unusedID(c *engine.Call) (uint64, error) {
 	var room [20]byte
 	for {
-		n, err := a.peers.NextID(c.Context)
+		n, err := a.peers.NextID(c.Context, 0) // clients choose ids, too, so the stored ones set no floor
 		if err != nil {
 			return 0, err
 		}

@@ -199,7 +199,9 @@ func TestListsStay(t *testing.T) {
 // noIDs is a cluster that cannot generate ids.
 type noIDs struct{ engine.Peers }
 
-func (noIDs) NextID(context.Context) (uint64, error) { return 0, errors.New("Failed to create id") }
+func (noIDs) NextID(context.Context, uint64) (uint64, error) {
+	return 0, errors.New("Failed to create id")
+}
 
 func TestNoID(t *testing.T) {
 	env := goldentest.Env(true)

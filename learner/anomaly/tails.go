@@ -343,7 +343,7 @@ func (r *idRange) next(ctx context.Context, peers engine.Peers) (uint64, error) 
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if peers != nil && r.reserved == 0 {
-		n, err := peers.NextID(ctx)
+		n, err := peers.NextID(ctx, 0)
 		if err != nil {
 			return 0, err
 		}

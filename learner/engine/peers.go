@@ -10,8 +10,9 @@ import (
 // except for Owns and Generation, which never wait. The text of the errors that they return may be passed on to
 // clients.
 type Peers interface {
-	// NextID returns an id that is unique in the cluster. The first is 1.
-	NextID(ctx context.Context) (uint64, error)
+	// NextID returns an id that is unique in the cluster. The first is 1. floor is above the generated ids that the
+	// engine has from before the call, as in a loaded model. The new id is at least that.
+	NextID(ctx context.Context, floor uint64) (uint64, error)
 
 	// Owners returns the first n distinct nodes for a key, or all if there are
 	// fewer, in ring order. It is an error if the ring is empty.
@@ -49,7 +50,7 @@ type Alone struct{}
 var errNoOtherNodes = errors.New("there are no other nodes")
 
 // NextID implements Peers.
-func (Alone) NextID(context.Context) (uint64, error) { return 0, errNoOtherNodes }
+func (Alone) NextID(context.Context, uint64) (uint64, error) { return 0, errNoOtherNodes }
 
 // Owners implements Peers.
 func (Alone) Owners(context.Context, []byte, int) ([]Peer, error) { return nil, errNoOtherNodes }

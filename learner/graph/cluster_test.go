@@ -137,7 +137,18 @@ func TestIDsInUse(t *testing.T) {
 		c.do("create_node_here", "2")
 		c.do("create_edge_here", int64(3), edgeOf(nil, "1", "2"))
 	}
-	p.nodes[0].want("4", "create_node")
+	p.nodes[0].want("4294967297", "create_node")
+}
+
+// A server has only some of the edges, so it must not just skip the ids that it knows.
+func TestEdgeIDsAfterReset(t *testing.T) {
+	p := cluster(t)
+	p.nodes[0].do("create_node_here", "1")
+	p.nodes[0].do("create_edge_here", int64(3), edgeOf(nil, "1", "1"))
+	p.nodes[1].do("create_node_here", "1")
+	p.nodes[1].do("create_edge_here", int64(2), edgeOf(nil, "1", "1"))
+
+	p.nodes[0].want(int64(1<<32+1), "create_edge", "1", edgeOf(nil, "1", "1"))
 }
 
 var errDown = errors.New("connect failed")

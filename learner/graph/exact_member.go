@@ -3,7 +3,6 @@ package graph
 import (
 	"cmp"
 	"errors"
-	"math"
 	"slices"
 	"strconv"
 
@@ -189,25 +188,21 @@ func (m *member) create(c *engine.Call, list []record) error {
 	return err
 }
 
-// newID returns an id above those of the edges that this server had before. The cluster's generator gives a
-// smaller one only after a load, or after its key was deleted.
+// newID returns an id above those of the edges that this server had before.
 func (m *member) newID(c *engine.Call) (uint64, error) {
-	c.RLock()
-	floor := m.own.next
-	c.Unlock()
-	n, err := m.env.Peers.NextID(c.Context)
-	c.RLock()
-	defer c.Unlock()
-	return liftID(n, max(floor, m.loaded)), err
-}
+	for {
+		c.RLock()
+		floor, loaded := max(m.own.next, m.loaded), m.loaded
+		c.Unlock()
+		id, err := m.env.Peers.NextID(c.Context, floor)
 
-// liftID adds the smallest multiple of 2³² to a generated id that makes it at least floor. Different
-// ids stay different, even if servers have different floors.
-func liftID(id, floor uint64) uint64 {
-	if id >= floor {
-		return id
+		c.RLock()
+		loadedMeanwhile := m.loaded != loaded
+		c.Unlock()
+		if err != nil || !loadedMeanwhile {
+			return id, err
+		}
 	}
-	return id + (floor-id+math.MaxUint32)>>32<<32
 }
 
 // replicate stores each record on the first two servers for its name that answer, on two machines if

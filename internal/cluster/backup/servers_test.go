@@ -346,6 +346,7 @@ func TestIDsPassThoseOfBackup(t *testing.T) {
 		_, err := x.backUp()
 		x.must(err)
 		x.must(x.coordinator.Delete(x.Context(), coord.IDGeneratorPath("graph", "x")))
+		x.must(coord.CreateIDGenerator(x.Context(), x.coordinator, "graph", "x"))
 		if err := x.AdvanceIDs(x.Context(), open(x.T, x.file), x.cluster, advance); err != nil || last != 5 {
 			t.Errorf("the last id is %d, error %v", last, err)
 		}

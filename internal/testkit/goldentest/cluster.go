@@ -145,7 +145,14 @@ type peersOf struct {
 	self int
 }
 
-func (p peersOf) NextID(context.Context) (uint64, error) { return p.lastID.Add(1), nil }
+// NextID skips the ids below floor, as a new era does for all nodes.
+func (p peersOf) NextID(_ context.Context, floor uint64) (uint64, error) {
+	id := p.lastID.Add(1)
+	if id < floor {
+		id = p.lastID.Add((floor>>32 + 1) << 32)
+	}
+	return id, nil
+}
 
 func (p peersOf) Owners(_ context.Context, key []byte, n int) ([]engine.Peer, error) {
 	homes := p.Homes(string(key))

@@ -154,7 +154,7 @@ func (a *alone) wrong(method string) {
 	}
 }
 
-func (a *alone) NextID(context.Context) (uint64, error) {
+func (a *alone) NextID(context.Context, uint64) (uint64, error) {
 	a.wrong("NextID")
 	return 0, errAlone
 }

@@ -42,6 +42,9 @@ type Cluster struct {
 
 	// Advanced is called when a call has changed positions but has learned nothing, so that a MIX still carries them.
 	Advanced func()
+
+	// Identified is called with the result of coord.ID if the cluster has no manifest. It may be nil.
+	Identified func(id string)
 }
 
 // Service executes the calls of consumers on one server. Its methods may be called concurrently.

@@ -64,10 +64,13 @@ func (s *Service) readClusterID(ctx context.Context) (string, error) {
 	defer cancel()
 	tree := c.Member.Store
 	id, err := coord.ID(ctx, tree.Coordinator, tree.Type, tree.Name)
-	if err == nil {
-		s.clusterID.Store(&id)
+	if err != nil {
+		return "", err
 	}
-	return id, err
+	if first := s.clusterID.CompareAndSwap(nil, &id); first && c.Identified != nil {
+		c.Identified(id)
+	}
+	return id, nil
 }
 
 // epoch returns positions.State.Epoch. The model is locked for reading.

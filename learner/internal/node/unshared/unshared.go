@@ -36,6 +36,9 @@ type Server struct {
 	DataDir   string // the folder of saved models
 	SavePath  string // the file in DataDir for the id SaveID
 
+	// Restore adds a function that the server calls when ZooKeeper may have lost its data.
+	Restore func(func(context.Context) error)
+
 	Model Model
 	Now   func() time.Time
 	Log   *slog.Logger
@@ -174,7 +177,11 @@ func (p *Persister) recordPart(ctx context.Context, path string) {
 
 	self := p.server.Member
 	store := absent.Store{Coordinator: self.Store.Coordinator, Type: self.Store.Type, Name: self.Store.Name}
-	if err := store.Record(ctx, absent.Part{Server: self.Identity, Path: path}); err != nil {
+	record := func(ctx context.Context) error {
+		return store.Record(ctx, absent.Part{Server: self.Identity, Path: path})
+	}
+	p.server.Restore(record)
+	if err := record(ctx); err != nil {
 		p.server.Log.Warn(err.Error())
 	}
 }

@@ -1,0 +1,86 @@
+package learner
+
+import (
+	"errors"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
+	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
+	"github.com/jubatus/jubatus-go/internal/wire/positions"
+	"github.com/jubatus/jubatus-go/learner/stat"
+)
+
+// simulateLoss runs a test with a cluster as on ZooKeeper. lose empties the service, and gives the servers time to notice.
+func simulateLoss(t *testing.T, typ, config string, test func(c *unmanagedCluster, lose func())) {
+	nettest.Simulate(t, func(t *testing.T) {
+		c := &unmanagedCluster{t: t, service: coordtest.NewFake(), typ: typ, dataDir: t.TempDir()}
+		empty := c.service.Snapshot(func(string, *coord.Node) {})
+		c.tree = c.service.Open()
+		defer c.tree.Close()
+		if err := coord.Prepare(t.Context(), c.tree, typ, "test"); err != nil {
+			t.Fatal(err)
+		}
+		c.configure(config)
+		test(c, func() {
+			empty()
+			time.Sleep(time.Minute)
+		})
+	})
+}
+
+func TestServersRestoreAnEmptiedTree(t *testing.T) {
+	simulateLoss(t, "classifier", perceptron, func(c *unmanagedCluster, lose func()) {
+		t := c.t
+		a, b := c.start(1, ""), c.start(2, "")
+		a.must(t, positions.Get.Name, "")
+		id, _ := coord.ID(t.Context(), c.tree, c.typ, "test")
+		lose()
+
+		a.train(t, "spam", "x", 1)
+		a.mix(t)
+		joined := c.start(3, "")
+		if want := a.labels(t); b.labels(t) != want || joined.labels(t) != want {
+			t.Errorf("the servers have %s, %s and %s", want, b.labels(t), joined.labels(t))
+		}
+		if now, err := coord.ID(t.Context(), c.tree, c.typ, "test"); now != id {
+			t.Errorf("the cluster's id has changed from %s to %s, error %v", id, now, err)
+		}
+		if err := coord.WriteConfig(t.Context(), c.tree, c.typ, "test", []byte("{}")); err == nil {
+			t.Error("the configuration of running servers can be changed")
+		}
+	})
+}
+
+func TestServerRestoresTheRecordOfItsPart(t *testing.T) {
+	simulateLoss(t, "stat", `{"window_size": 100}`, func(c *unmanagedCluster, lose func()) {
+		r := prepareMember(c.t, c.service, func(o *Options) { o.Type, o.Foreign, o.State = c.typ, true, c.t.TempDir() })
+		r.factory = stat.New
+		r.run(c.t)
+		r.waitActive(c.t, c.service)
+		lose()
+		if parts, err := c.tree.Children(c.t.Context(), coord.ClusterPath(c.typ, "test")+"/parts"); !slices.Contains(parts, r.opts.nodeID()) {
+			c.t.Errorf("the parts are %v, error %v", parts, err)
+		}
+	})
+}
+
+func TestDeletedConfigStaysDeleted(t *testing.T) {
+	simulateLoss(t, "classifier", perceptron, func(c *unmanagedCluster, _ func()) {
+		t := c.t
+		a := c.start(1, "")
+		a.coordinator.Cut()
+		a.coordinator.Expire()
+		if err := coord.DeleteConfig(t.Context(), c.tree, c.typ, "test"); err != nil {
+			t.Fatal(err)
+		}
+
+		a.coordinator.Heal()
+		time.Sleep(time.Minute)
+		if _, err := coord.ReadConfig(t.Context(), c.tree, c.typ, "test"); !errors.Is(err, coord.ErrNoNode) {
+			t.Errorf("reading the configuration: %v", err)
+		}
+	})
+}
