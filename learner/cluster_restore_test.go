@@ -84,3 +84,20 @@ func TestDeletedConfigStaysDeleted(t *testing.T) {
 		}
 	})
 }
+
+// The server that joins after the backup's restore has no data that show which ids were used.
+func TestGraphIDsAfterZooKeeperGoesBack(t *testing.T) {
+	const config = `{"method": "graph_wo_index", "parameter": {"damping_factor": 0.9, "landmark_num": 5}}`
+	simulateLoss(t, "graph", config, func(c *unmanagedCluster, _ func()) {
+		a := c.start(1, "")
+		restore := c.service.Snapshot(func(string, *coord.Node) {})
+		first := a.must(c.t, "create_node", "")
+		restore()
+		time.Sleep(time.Minute)
+
+		a.stop(c.t)
+		if second := c.start(2, "").must(c.t, "create_node", ""); second == first {
+			c.t.Errorf("two nodes have the id %v", first)
+		}
+	})
+}

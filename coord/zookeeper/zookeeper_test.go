@@ -361,6 +361,34 @@ func TestReplaceAnswerLost(t *testing.T) {
 	}
 }
 
+func TestLockAnswerLost(t *testing.T) {
+	need.CI(t)
+	t.Parallel()
+	server := zktest.Start(t)
+	link := zktest.NewLink(t, server.Addr())
+	c, other := open(t, link.Addr(), 10*time.Second, quiet), open(t, server.Addr(), 10*time.Second, quiet)
+	if err := coord.CreateDirs(t.Context(), other, "/lock"); err != nil {
+		t.Fatal(err)
+	}
+	nodes := func() int {
+		names, _ := other.Children(t.Context(), "/lock")
+		return len(names)
+	}
+
+	link.Mute()
+	result := make(chan error, 1)
+	go func() {
+		_, err := coord.NewLock(c, "/lock").RLock(t.Context(), coord.NoLimit)
+		result <- err
+	}()
+	poll.Until(t, "the lock's node", func() bool { return nodes() == 1 })
+	link.Cut()
+	link.Heal()
+	if err := <-result; err != nil || nodes() != 1 {
+		t.Errorf("%d nodes, error %v", nodes(), err)
+	}
+}
+
 // TestBadServersInList: a client skips a server that refuses connections and
 // one that does not answer.
 func TestBadServersInList(t *testing.T) {
