@@ -375,7 +375,7 @@ func TestLockAnswerLost(t *testing.T) {
 		return len(names)
 	}
 
-	link.Mute()
+	link.MuteAtCreate()
 	result := make(chan error, 1)
 	go func() {
 		_, err := coord.NewLock(c, "/lock").RLock(t.Context(), coord.NoLimit)

@@ -24,6 +24,7 @@ type Link struct {
 	cut    bool
 	mute   bool
 	noSync bool
+	armed  bool // whether a request to create a node mutes the link
 	closed bool
 	conns  map[net.Conn]bool
 	reply  []byte // the server's reply to the handshake of the newest connection
@@ -74,6 +75,13 @@ func (l *Link) Mute() {
 	l.mute = true
 }
 
+// MuteAtCreate is like Mute from the next request on that creates a node.
+func (l *Link) MuteAtCreate() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.armed = true
+}
+
 // DropSyncs discards the clients' sync requests until Heal is called, as a follower without a leader does.
 func (l *Link) DropSyncs() {
 	l.mu.Lock()
@@ -83,12 +91,16 @@ func (l *Link) DropSyncs() {
 
 // filter returns the requests that reach the server. It expects only whole ones.
 func (l *Link) filter(requests []byte) (passed []byte) {
-	const opSync, head = 9, 12 // a request begins with its length, its id and its operation
+	const opCreate, opSync, head = 1, 9, 12 // a request begins with its length, its id and its operation
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for l.noSync && len(requests) >= head {
+	for (l.noSync || l.armed) && len(requests) >= head {
 		size := min(4+int(binary.BigEndian.Uint32(requests)), len(requests))
-		if binary.BigEndian.Uint32(requests[8:]) != opSync {
+		operation := binary.BigEndian.Uint32(requests[8:])
+		if l.armed && operation == opCreate {
+			l.mute = true
+		}
+		if !l.noSync || operation != opSync {
 			passed = append(passed, requests[:size]...)
 		}
 		requests = requests[size:]
@@ -100,7 +112,7 @@ func (l *Link) filter(requests []byte) (passed []byte) {
 func (l *Link) Heal() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.cut, l.mute, l.noSync = false, false, false
+	l.cut, l.mute, l.noSync, l.armed = false, false, false, false
 }
 
 func (l *Link) muted() bool {
