@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -141,9 +142,10 @@ func (r *configTool) writeConfig(ctx context.Context, c coord.Coordinator) error
 		text = []byte(newmodel.Config(*r.typ, string(text), string(stored)))
 	}
 
-	// A missing configuration needs no lock. Servers may still run after the service has lost it.
-	_, err = c.Create(ctx, coord.ConfigPath(*r.typ, *r.name), text, coord.Persistent)
-	if err != nil {
+	// Only a change needs the lock. After the service has lost a configuration, its servers may still run, and may have
+	// stored it again already.
+	stored, err := coord.AddConfig(ctx, c, *r.typ, *r.name, text)
+	if err == nil && !bytes.Equal(stored, text) {
 		err = coord.WriteConfig(ctx, c, *r.typ, *r.name, text)
 	}
 	if err != nil {

@@ -128,6 +128,10 @@ func TestJubaconfigLocked(t *testing.T) {
 		if err := r.writeConfig(t.Context(), tool); err != nil {
 			t.Errorf("write of a missing configuration: %v", err)
 		}
+		if err := r.writeConfig(t.Context(), tool); err != nil {
+			t.Errorf("write of the same configuration: %v", err)
+		}
+		path = x.file("other.json", `{"method": "PA"}`)
 		if err := r.writeConfig(t.Context(), tool); err == nil || err.Error() != "any user is using config?" {
 			t.Errorf("write: %v", err)
 		}
