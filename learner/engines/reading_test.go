@@ -104,3 +104,19 @@ func TestAbsentNumberOfASparseColumnIsZero(t *testing.T) {
 		t.Errorf("a sparse text has the error %v", err)
 	}
 }
+
+// The order in which a large call is learned follows from its values.
+func TestNotationOfDatesChangesNoAnswer(t *testing.T) {
+	answer := func(layout string) float64 {
+		day := func(i int) client.Datum {
+			return client.Datum{"day": time.Date(2022, 1, 1+i, 0, 0, 0, 0, time.UTC).Format(layout)}
+		}
+		sales := func(i int) client.Observation { return client.Observation{Value: float64(i + i%7*i%11), Data: day(i)} }
+		return estimates(t, `{"method": "adaptive"}`, sales, day(310))[0]
+	}
+	for _, layout := range []string{"2006/01/02", "02 Jan 2006"} {
+		if got, want := answer(layout), answer(time.DateOnly); got != want {
+			t.Errorf("%s: got %v, but %v with ISO 8601", layout, got, want)
+		}
+	}
+}

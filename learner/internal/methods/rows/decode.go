@@ -91,6 +91,7 @@ func (r *Row) print() (h uint64) {
 	for i := range r.Numbers {
 		h = 31*h + math.Float64bits(r.Numbers[i].X)
 	}
+	h -= r.printOfDates()
 	for i := range r.Categories {
 		h += r.Categories[i].Hash
 	}
@@ -99,6 +100,27 @@ func (r *Row) print() (h uint64) {
 	}
 	for i := range r.Elements {
 		h = 31*h + math.Float64bits(r.Elements[i].Value)
+	}
+	return h
+}
+
+// printOfDates returns the part of print for the dates that are also strings. The print decides the order in which a call is
+// learned, which must not depend on how a time is written.
+func (r *Row) printOfDates() (h uint64) {
+	for _, key := range r.dates {
+		for _, c := range r.Categories {
+			if c.Key == key {
+				h += c.Hash
+			}
+		}
+		for _, c := range r.Cells {
+			if c.Key != key {
+				continue
+			}
+			for _, w := range r.Words[c.From:c.To] {
+				h += w.Hash
+			}
+		}
 	}
 	return h
 }
