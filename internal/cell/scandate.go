@@ -5,8 +5,6 @@ import (
 	"time"
 )
 
-// The Python client's _dates.py recognizes the same texts. testdata/dates.json has the cases for both.
-
 // ScanDate divides a text such as "31.12.24", "Tue, Dec 31st, 2024 1:30 PM" or "2024年12月31日 13時" into its fields. It does not check
 // that the day exists, which may depend on their order.
 func ScanDate(text string) (d WrittenDate, ok bool) {
@@ -160,17 +158,10 @@ func (s *dateScanner) fraction() time.Duration {
 	return time.Duration(f.Value) * time.Second / time.Duration(powersOfTen[f.Digits])
 }
 
-// abbreviations are the offsets of zones whose names have one usual meaning. CST, IST and BST have several.
-var abbreviations = map[string]string{
-	"PST": "-08:00", "PDT": "-07:00", "MST": "-07:00", "MDT": "-06:00", "EST": "-05:00", "EDT": "-04:00",
-	"CET": "+01:00", "CEST": "+02:00", "EET": "+02:00", "EEST": "+03:00", "JST": "+09:00", "KST": "+09:00",
-	"AEST": "+10:00", "AEDT": "+11:00",
-}
-
 // offset consumes one from UTC, if there is one.
 func (s *dateScanner) offset(d *WrittenDate) bool {
 	s.skip(" ")
-	if d.offset = abbreviations[strings.ToUpper(s.rest)]; d.offset != "" {
+	if d.offset = zoneOffsets[strings.ToUpper(s.rest)]; d.offset != "" {
 		s.rest = ""
 		return true
 	}
@@ -198,6 +189,9 @@ func (s *dateScanner) offset(d *WrittenDate) bool {
 		seconds = -seconds
 	}
 	d.offset = string(AppendOffset(nil, seconds))
+	if onlyZone.MatchString(s.rest) { // the offset settles what it means
+		s.rest = ""
+	}
 	return true
 }
 
