@@ -20,6 +20,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/commands/jubactl"
 	"github.com/jubatus/jubatus-go/cmd/internal/commands/learn"
 	"github.com/jubatus/jubatus-go/cmd/internal/commands/model"
+	"github.com/jubatus/jubatus-go/cmd/internal/commands/notations"
 	"github.com/jubatus/jubatus-go/cmd/internal/commands/predict"
 	"github.com/jubatus/jubatus-go/cmd/internal/commands/serve"
 	"github.com/jubatus/jubatus-go/cmd/internal/commands/starter"
@@ -90,6 +91,7 @@ func registerCommands(called func(name string) string, stdout, stderr io.Writer)
 	r.add(categoryTools, bench.Command())
 	r.add(categoryTools, journal.Command())
 	r.add(categoryTools, journal.CheckpointCommand())
+	r.add(categoryTools, notations.Command())
 	r.add(categoryTools, linkCommand(r.programs))
 	r.add(categoryTools, completion.Command(programUsage))
 	return r

@@ -3,8 +3,6 @@
 import io
 import json
 import os
-import pathlib
-import re
 import subprocess
 import tempfile
 import unittest
@@ -14,7 +12,6 @@ import numpy as np
 import pandas as pd
 
 import jubatus
-from jubatus import _dates
 from jubatus.estimators import JubatusRegressor
 
 TIMES = pd.date_range("2023-01-02", periods=150, freq="7h")
@@ -65,17 +62,6 @@ def answers(table, encoding):
     return found, JubatusRegressor().fit(X, table["load"]).predict(X)
 
 
-def expand(text):
-    """Yields the words of a text, with ranges such as {01..12} expanded as in bash."""
-    for word in text.split():
-        numbers = re.search(r"\{(\d+)\.\.(\d+)\}", word)
-        if numbers is None:
-            yield word
-            continue
-        for n in range(int(numbers[1]), int(numbers[2]) + 1):
-            yield from expand(word.replace(numbers[0], str(n).zfill(len(numbers[1])), 1))
-
-
 class Dates(unittest.TestCase):
     def test_every_notation_and_encoding(self):
         plain = {places: answers(series(places, ISO), "utf-8") for places in (JAPAN, FRANCE)}
@@ -88,20 +74,27 @@ class Dates(unittest.TestCase):
                     np.testing.assert_array_equal(found, want_learned[way], way)
                     np.testing.assert_allclose(found, want_learned["RPC"], rtol=1e-4, err_msg=way)
 
-    def test_the_program_reads_the_same_texts(self):
-        for text, _, iso in json.loads(pathlib.Path("../internal/cell/testdata/dates.json").read_bytes()):
-            evidence = _dates._Evidence()
-            evidence.add(text)
-            self.assertEqual(evidence.dates, 1 if iso else 0, text)
+    def test_the_notations_of_learn(self):
+        days = pd.date_range("2022-01-01", periods=60, freq="9D")
+        table = pd.DataFrame({"compact": days.strftime("%Y%m%d").astype(int), "date": 44562 + 9 * np.arange(60),
+                              "week": days.strftime("%G-W%V"), "clock": TIMES[:60].strftime("%H:%d:%S"),
+                              "moscow": days.strftime("%Y-%m-%d 10:00 MSK"), "start": 1_700_000_000 + 3600 * np.arange(60),
+                              "price": 20000 + 37 * np.arange(60) ** 2})
+        self.assertEqual(notations(table),
+                         {"compact": "ymd", "date": "excel", "week": "period", "clock": "h:mm:ss", "moscow": "ymd"})
+        columns = JubatusRegressor().fit(table, range(60))._declared["columns"]
+        self.assertEqual(columns["start"]["kind"], "time")
+        self.assertNotIn("price", columns)
 
-    def test_the_program_finds_the_same_codes(self):
-        cases = json.loads(pathlib.Path("../cmd/internal/tabular/dates/testdata/codes.json").read_bytes())
-        for kind, columns in cases.items():
-            for key, values in columns:
-                evidence = _dates._Evidence()
-                for value in expand(values):
-                    evidence.add(value)
-                self.assertEqual(evidence.like_codes(key), kind == "codes", (key, values))
+    def test_a_late_row_proves_the_order(self):
+        self.assertEqual(notations(pd.DataFrame({"at": ["01/02/2022"] * 30000 + ["01/22/2022"] * 3000})), {"at": "mdy"})
+
+    def test_ambiguous_columns_are_refused(self):
+        for values in ["01/02/2022", "03/02/2022"], ["2022-01-02 10:00 CST", "2022-01-03 10:00 CST"], ["950", "1.2K"]:
+            with self.assertRaisesRegex(ValueError, "does not show what .* in the column 'x' means"):
+                notations(pd.DataFrame({"x": values}))
+        config = {"edition": 3, "method": "adaptive", "columns": {"x": "category"}}
+        self.assertEqual(notations(pd.DataFrame({"x": ["01/02/2022", "03/02/2022"]}), config), {})
 
     def test_codes_get_no_notation(self):
         versions = ["2024.1.1"] * 6000 + ["2023.3.2", "2024.1.4", "2024.2.1"]
@@ -122,5 +115,3 @@ class Dates(unittest.TestCase):
 
         config = {"edition": 3, "method": "adaptive", "columns": {"at": "category"}}
         self.assertEqual(notations(pd.DataFrame({"at": american}), config), {})
-        with self.assertWarnsRegex(UserWarning, "does not prove the order"):
-            self.assertEqual(notations(pd.DataFrame({"at": american[:30]})), {})

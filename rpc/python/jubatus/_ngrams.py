@@ -2,10 +2,9 @@
 
 import collections
 import re
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Collection, Mapping
 from typing import Any
 
-from . import _dates
 from ._tables import Columns, Table, _is_missing, _parts
 
 _FEW_VALUES = 32  # a column with no more different values than these is a category, if they repeat
@@ -20,15 +19,16 @@ def has_any(declared: Mapping[str, Any]) -> bool:
     return any(isinstance(each, Mapping) and each.get("ngrams") for each in declared.values())
 
 
-def declare(table: Table, columns: Columns, declared: dict[str, Any], rename: Callable[[str], str]) -> None:
+def declare(table: Table, columns: Columns, declared: dict[str, Any], rename: Callable[[str], str],
+            times: Collection[str]) -> None:
     """Gives n-grams to the declared columns of texts, and to the undeclared ones of the table. Raises ValueError
-    if there are none. rename returns the key for a column's name."""
+    if there are none. rename returns the key for a column's name. times are columns whose strings are no texts."""
     for key, declaration in declared.items():
         options = declaration if isinstance(declaration, Mapping) else {"kind": declaration}
         if options.get("kind") == "text":
             declared[key] = {"ngrams": True, **options}
 
-    strings = _strings(table, columns, lambda name: rename(name) not in declared)
+    strings = _strings(table, columns, lambda name: rename(name) not in declared and name not in times)
     texts = [name for name, values in strings.items() if _is_free_text(values)]
     if not texts and not has_any(declared):  # the user must mean the other strings, such as names
         texts = list(strings)
@@ -40,7 +40,7 @@ def declare(table: Table, columns: Columns, declared: dict[str, Any], rename: Ca
 
 
 def _strings(table: Table, columns: Columns, wanted: Callable[[str], bool]) -> dict[str, list[str]]:
-    """Returns the first strings of the wanted columns that have mostly words, rather than numbers or times."""
+    """Returns the first strings of the wanted columns that have mostly words, rather than numbers."""
     seen: dict[Any, int] = collections.Counter()
     worded: dict[Any, list[str]] = collections.defaultdict(list)
     complete: set[Any] = set()
@@ -61,10 +61,7 @@ def _strings(table: Table, columns: Columns, wanted: Callable[[str], bool]) -> d
 
 
 def _has_words(value: Any) -> bool:
-    if not isinstance(value, str) or not _LETTER.search(value):
-        return False
-    text = value.strip().lower()
-    return not _dates._ISO.fullmatch(text) and not _dates._DATE.fullmatch(text)
+    return isinstance(value, str) and bool(_LETTER.search(value))
 
 
 def _is_free_text(values: list[str]) -> bool:

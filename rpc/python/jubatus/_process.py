@@ -96,6 +96,16 @@ def start(command: list[str]) -> tuple[Process, Address]:
     return _start_wrapped(command)
 
 
+def output(command: list[str], executable: str) -> bytes:
+    """Runs a command to its end, and returns what it prints. Raises Ended or OSError if that fails."""
+    with tempfile.TemporaryFile() as out, tempfile.TemporaryFile() as log:
+        with _spawning:
+            child = subprocess.Popen(command, executable=executable, stdin=subprocess.DEVNULL, stdout=out, stderr=log)
+        if child.wait():
+            raise Ended(_read(log).strip())
+        return _read(out).encode()
+
+
 class TemporaryFolder:
     """Like tempfile.TemporaryDirectory, except that a fork does not remove the folder when it exits."""
 

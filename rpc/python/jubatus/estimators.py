@@ -10,7 +10,7 @@ import warnings
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import Any, TypeVar
 
-from . import _dates, _labels, _locks, _model, _modelfile, _ngrams, _stored_columns, _tables, _zones
+from . import _labels, _locks, _model, _modelfile, _ngrams, _notations, _stored_columns, _tables, _zones
 from . import program as _program
 from .classifier.client import Classifier as _Classifier
 from .common import _chunks, _forms, _values
@@ -210,7 +210,7 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
             self._present_forms = True
             self._declare(table)
             self._model = _model.Model(self._SERVICE, self._declared or self.config or self._CONFIG)
-            self._declare_times(table)
+            self._declare_zones(table)
         elif self._continue_file(path, table, columns):
             self._publish_columns()
             return
@@ -289,42 +289,37 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
         self._weighted = "weight" not in kinds and _WEIGHT not in columns
         if self._weighted:
             columns[_WEIGHT] = "weight"
-        for name, kind in self._columns.declarations(table).items():
+
+        notations = _notations.of(table, self._columns, self._is_undeclared, self.program)
+        written = {name: each for name, each in notations.items() if each is not None}
+        for name, kind in {**self._columns.declarations(table), **written}.items():
             if len(columns) < _MAX_DECLARATIONS:
                 columns.setdefault(self._key(name), kind)
         if self.ngrams:
-            _ngrams.declare(table, self._columns, columns, self._key)
+            _ngrams.declare(table, self._columns, columns, self._key, notations)
 
-    def _declare_times(self, table: _tables.Table) -> None:
-        """Replaces the empty model by one that knows the zones and notations of undeclared columns."""
+    def _is_undeclared(self, name: str) -> bool:
+        """Reports whether the configuration leaves a column open. The declaration of an object covers its members."""
+        declared = self._declared["columns"] if self._declared else {}
+        return not _stored_columns.roots(self._key(name)) & declared.keys()
+
+    def _declare_zones(self, table: _tables.Table) -> None:
+        """Replaces the empty model by one that knows the zones of undeclared columns, if the program has them."""
         if self._declared is None:
             return
-        columns = self._declared["columns"]
-
-        def undeclared(name: str) -> bool:
-            # The declaration of an object, such as ignored, also applies to its members.
-            return not _stored_columns.roots(self._key(name)) & columns.keys()
-
         zoned = {self._key(name): {"kind": "time", "zone": zone, "guessed": True}
-                 for name, zone in _zones.of(table, self._columns, undeclared).items()}
-        dated = {self._key(name): {"kind": "time", "notation": notation, "guessed": True}
-                 for name, notation in _dates.of(table, self._columns, undeclared).items()}
-
-        if zoned and self._try_config(dict(self._declared, columns={**columns, **zoned, **dated})):
+                 for name, zone in _zones.of(table, self._columns, self._is_undeclared).items()}
+        if not zoned:
             return
-        if dated:
-            self._try_config(dict(self._declared, columns={**columns, **dated}))
 
-    def _try_config(self, declared: dict[str, Any]) -> bool:
-        """Replaces the empty model by one with a configuration, and reports whether the program has accepted that."""
+        declared = dict(self._declared, columns={**self._declared["columns"], **zoned})
         model = _model.Model(self._SERVICE, declared)
         try:
             model.client(self.program)
         except _program.StartError:
-            return False  # the program lacks a zone; the next start reports any other cause
+            return  # the program lacks a zone; the next start reports any other cause
         self._declared = declared
         self._model = model
-        return True
 
     def _key(self, name: str) -> str:
         """Returns the key for a column. None has that of the weights, and no two have the same."""

@@ -112,6 +112,16 @@ def find(service: str, path: Optional[_Path] = None) -> List[str]:
     raise StartError("neither jubatus nor %s is in PATH. %s" % (command, _installed.ADVICE))
 
 
+def _run(path: Optional[_Path], *arguments: str) -> bytes:
+    """Runs a command of the program jubatus, and returns its output."""
+    file, *command = find("classifier", path)
+    name = file if command else "jubatus"  # the name of a link would select its command
+    try:
+        return _process.output([name, *arguments], file)
+    except (_process.Ended, OSError) as error:
+        raise StartError("cannot run %s %s: %s. %s" % (file, arguments[0], error, _installed.ADVICE)) from None
+
+
 def _file(config: Union[Mapping[str, Any], _Path], folder: str) -> str:
     """Returns the name of a file with the configuration."""
     if isinstance(config, os.PathLike):

@@ -11,8 +11,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cell"
 )
 
-// Versions, part numbers and scores can consist of three numbers that are also a date. This file tells them from dates. The Python
-// client's _codes.py has the same rules, and testdata/codes.json has the cases for both.
+// Versions, part numbers and scores can consist of three numbers that are also a date. This file tells them from dates.
 
 // maxKept limits the different values that are kept of a column. A century has fewer days.
 const maxKept = 40000

@@ -12,7 +12,7 @@ import (
 
 var orders = [...]cell.DateNotation{cell.DayFirst, cell.MonthFirst, cell.YearFirst}
 
-// Evidence is what the values of a column show about their notation. The Python client's _dates.py has the same rules.
+// Evidence is what the values of a column show about their notation.
 type Evidence struct {
 	Count   int    // of the dates that are not in ISO 8601
 	Example string // the first of these

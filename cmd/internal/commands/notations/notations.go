@@ -1,0 +1,42 @@
+// Package notations implements "jubatus notations", with which Python's estimators read a table by the rules of "jubatus learn".
+package notations
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/command"
+	"github.com/jubatus/jubatus-go/cmd/internal/display"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
+)
+
+// Command returns the command.
+func Command() *cli.Command {
+	return command.New(command.Spec{
+		Name:   "notations",
+		Usage:  "print how the times and numbers in a file of JSON Lines are written",
+		Args:   "FILE",
+		Hidden: true,
+		Run:    run,
+	})
+}
+
+func run(c *cli.Context, args []string) error {
+	t, err := table.Open(c.Context, args[0], nil, dataset.Options{Format: dataset.JSON}, table.Ahead{Bytes: table.Memory, Sampled: true}, nil)
+	if err != nil {
+		return err
+	}
+	defer t.Close()
+
+	found, ambiguous := examples.Notations(t)
+	members := make([]string, len(found))
+	for i, d := range found {
+		members[i] = d.String()
+	}
+	_, err = fmt.Fprintf(c.App.Writer, `{"columns": {%s}, "ambiguous": %s}`+"\n", strings.Join(members, ", "), display.JSON(ambiguous))
+	return err
+}
