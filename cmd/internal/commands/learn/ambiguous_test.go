@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/jubatus/jubatus-go/internal/testkit/kafkatest"
 )
 
 // Each refusal names its cause and writes no file, and its option makes the command succeed.
@@ -38,6 +40,7 @@ func TestAmbiguousInputIsRefused(t *testing.T) {
 		}),
 		"central.csv":   table("at,y", func(i int) string { return fmt.Sprintf("2023-01-%02d 10:00:00 CST,%d", 1+i%28, i%2) }),
 		"pacific.csv":   table("at,y", func(i int) string { return fmt.Sprintf("2023-01-%02d 10:00:00 PST,%d", 1+i%28, i%2) }),
+		"berlin.csv":    table("at,y", func(i int) string { return fmt.Sprintf("2023-01-%02d 10:00:00 Europe/Berlin,%d", 1+i%28, i%2) }),
 		"regions.csv":   labeled("EMEA", "APAC", `"NA"`),
 		"answers.csv":   labeled("yes", "no", "NA"),
 		"thousands.csv": table("z;y", func(i int) string { return fmt.Sprint([]string{"252", "1.006"}[i%2], ";", i%3) }),
@@ -65,6 +68,7 @@ func TestAmbiguousInputIsRefused(t *testing.T) {
 		{"learn swapped.csv -l y", `"at" has texts such as "13/01/2023"`, "--text at"},
 		{"learn plain.csv -l y --from plain.jubatus --time z", `--time cannot apply to the column "z"`, "--time="},
 		{"learn central.csv -l y", `the zone of "2023-01-01 10:00:00 CST" in the column "at"`, "--text at"},
+		{"learn berlin.csv -l y", `the zone of "2023-01-01 10:00:00 Europe/Berlin"`, "--text at"},
 		{"learn pacific.csv -l y", "", ""},
 		{"learn regions.csv -l y", `NA in the column "y"`, "--missing="},
 		{"learn regions.csv -l y", "--missing NA", "--missing NA"},
@@ -96,6 +100,37 @@ func TestAmbiguousInputIsRefused(t *testing.T) {
 		}
 		if code, _, stderr := executeAny("", append(args, strings.Fields(test.remedy)...)...); code != 0 {
 			t.Errorf("%s %s: code %d, %s", test.args, test.remedy, code, stderr)
+		}
+	}
+}
+
+func TestLabelNAIsRefusedWhereItCannotBeReadAgain(t *testing.T) {
+	regions := []string{"EMEA", "APAC", "NA"}
+	table := labeled(regions...)
+	objects := lines(60, func(i int) string { return fmt.Sprintf(`{"x": %d, "y": %q}`, i%3, regions[i%3]) })
+	folder(t, map[string]string{
+		"events.csv":     repeat("id,x", 60, func(i int) string { return fmt.Sprint(i, ",", i%3) }),
+		"outcomes.jsonl": lines(60, func(i int) string { return fmt.Sprintf(`{"id": %d, "y": %q}`, i, regions[i%3]) }),
+	})
+	topic := kafkatest.Imitate(t).Topic(t, 1)
+	topic.Write(t, strings.Split(strings.TrimSpace(objects), "\n")...)
+
+	for _, test := range []struct{ stdin, args string }{
+		{table, "-"},
+		{objects, "-"},
+		{"", topic.URL + " --since 2h"},
+		{"", "events.csv --outcomes outcomes.jsonl --on id --otherwise no"},
+	} {
+		args := strings.Fields(test.args + " --label y --linear --out " + t.TempDir() + "/m")
+		if code, _, stderr := execute(test.stdin, args...); code != 1 || !strings.Contains(stderr, `NA in the column "y"`) {
+			t.Errorf("%s: code %d, %s", test.args, code, stderr)
+		}
+
+		if code, _, stderr := execute(test.stdin, append(args, "--missing=")...); code != 0 {
+			t.Fatalf("%s --missing=: %s", test.args, stderr)
+		}
+		if labels, err := openClassifier(t, args[len(args)-1]+modelFile).GetLabels(t.Context()); labels["NA"] != 20 {
+			t.Errorf("%s --missing=: the labels are %v, %v", test.args, labels, err)
 		}
 	}
 }

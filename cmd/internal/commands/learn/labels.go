@@ -2,39 +2,45 @@ package learn
 
 import (
 	"fmt"
+	"sync"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
 )
 
 // marksWithoutNA are the usual marks for missing values, except the one that is also North America and Namibia.
 var marksWithoutNA = []string{"?", "N/A", "n/a", "#N/A", "NaN", "nan", "null", "NULL"}
 
-// needsLabelNA reports whether NA is among labels that resemble it, but has been taken for a missing value by default. That is an
-// error unless the format has null for those.
-func (r *run) needsLabelNA(input dataset.Options, first table.Ahead) (bool, error) {
+const adviceForNA = `For a label, add --missing ""; otherwise add --missing NA`
+
+// columnSet has the names of some columns. It is safe for concurrent use.
+type columnSet struct{ names sync.Map }
+
+func (s *columnSet) add(name string) {
+	if !s.has(name) {
+		s.names.Store(name, true)
+	}
+}
+
+func (s *columnSet) has(name string) bool {
+	_, found := s.names.Load(name)
+	return found
+}
+
+// lostLabelNA reports whether a label so far was NA, and has been taken for a missing value by default.
+func (r *run) lostLabelNA() bool {
+	return r.Rows.Type == "classifier" && r.input.Missing == nil && r.withNA.has(r.Rows.Names()[r.Rows.Label])
+}
+
+// checkLabelNA returns an error if a lost NA is among labels that resemble it.
+func (r *run) checkLabelNA() error {
+	if !r.lostLabelNA() || !r.Rows.LabelsResembleNA() {
+		return nil
+	}
+	return fmt.Errorf("%s: NA in the column %.40q may be a label or a missing value. %s", r.Rows.Name, r.Rows.Names()[r.Rows.Label], adviceForNA)
+}
+
+// canKeepLabelNA reports whether the rows can be read again, and have a format with null, in which NA need not be a missing value.
+func (r *run) canKeepLabelNA() bool {
 	rereadable := r.topic == nil && r.outcomes == nil && r.file != "-" && !r.Rows.Pipe()
-	if input.Missing != nil || !rereadable || !r.Rows.MayHaveLabelNA() {
-		return false, nil
-	}
-
-	input.Missing = marksWithoutNA
-	t, err := table.OpenAll(r.reading, r.files, nil, input, first, nil)
-	if err != nil {
-		return false, err
-	}
-	defer t.Close()
-
-	name := r.Rows.Names()[r.Rows.Label]
-	column, _ := t.Index(name)
-	for _, v := range t.First.Column(int(column)) {
-		switch {
-		case v.Text != "NA":
-		case t.Format() == dataset.JSON || t.Format() == dataset.Parquet:
-			return true, nil
-		default:
-			return false, fmt.Errorf(`%s: NA in the column %.40q may be a label or a missing value. For a label, add --missing ""; otherwise add --missing NA`, r.file, name)
-		}
-	}
-	return false, nil
+	return rereadable && (r.Rows.Format() == dataset.JSON || r.Rows.Format() == dataset.Parquet)
 }

@@ -128,6 +128,7 @@ type run struct {
 	ratings            ratings.Columns
 	join               join.Options
 	outcomes           *join.Files // nil unless files are joined
+	withNA             columnSet   // in which the input has had NA as a missing value
 	called             func(name string) string
 
 	reading context.Context // ends the input, but not the calls of a model
@@ -398,7 +399,7 @@ func (r *run) configuration(typ string) []byte {
 func (r *run) learn(ctx context.Context, existing *estimator.Model) (*report.Report, error) {
 	input, first := r.input, table.Ahead{Bytes: table.Memory, Sampled: r.known.Guessing}
 	input.Names, input.Learned = append(r.known.Names(), r.Label), r.known.Learned()
-	input.Keys = r.keysInUse()
+	input.Keys, input.OnNA = r.keysInUse(), r.withNA.add
 	input.Learns = r.known.Kinds // a model of edition 1 cannot tell predict which features are numbers
 	if r.addr != "" && !strings.HasSuffix(r.test, "%") {
 		first.Pause = time.Second
@@ -416,9 +417,10 @@ func (r *run) learn(ctx context.Context, existing *estimator.Model) (*report.Rep
 	}
 	defer t.Close()
 
-	if again, err := r.needsLabelNA(input, first); err != nil {
-		return nil, err
-	} else if again {
+	if err := r.checkLabelNA(); err != nil {
+		if !r.canKeepLabelNA() {
+			return nil, err
+		}
 		r.input.Missing, r.Missing = marksWithoutNA, marksWithoutNA
 		return r.learn(ctx, existing)
 	}
@@ -444,7 +446,7 @@ func (r *run) learn(ctx context.Context, existing *estimator.Model) (*report.Rep
 	if r.addr == "" {
 		defer best.Model.Close()
 	}
-	if err := r.checkOutcomes(); err != nil { // for the rows beyond those that were read ahead
+	if err := cmp.Or(r.checkOutcomes(), r.checkLabelNA()); err != nil { // for the rows beyond those that were read ahead
 		return nil, err
 	}
 	if p.Type == "anomaly" {

@@ -88,6 +88,7 @@ func (t *trainer) Connect(ctx context.Context) (p kafka.Plan, err error) {
 	if p.Input = t.input; p.Input.Missing == nil {
 		p.Input.Missing = t.known.Missing()
 	}
+	p.Input.OnNA = t.withNA.add
 	p.Input.Record.Forms = t.known.Forms()
 	if t.Server == recommender {
 		if t.ratings.User == "" || t.ratings.Item == "" {
@@ -150,6 +151,8 @@ func (t *trainer) Add(row dataset.Row, _ []byte) (example bool, err error) {
 		return false, x.Err
 	case !x.Labeled && t.Server == "regression":
 		return false, kafka.UnlabeledError(fmt.Sprintf("the record has no number in the column %q", t.Label))
+	case !x.Labeled && t.Server == "classifier" && t.withNA.has(t.Label):
+		return false, kafka.UnlabeledError(fmt.Sprintf("the record has no label in the column %q, where NA counts as missing. %s", t.Label, adviceForNA))
 	case !x.Labeled && t.Server == "classifier":
 		return false, kafka.UnlabeledError(fmt.Sprintf("the record has no label in the column %q", t.Label))
 	case x.Weightless:

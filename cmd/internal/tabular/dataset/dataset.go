@@ -74,6 +74,8 @@ type Options struct {
 	Label   string   // the name that the user has given for the label's column; may be empty
 	Missing []string // the marks for missing values; nil for the usual ones
 
+	OnNA func(column string) // see rowdata.Marks
+
 	Encoding charset.Encoding // of text files without a byte order mark
 	Record   Record           // where JSON objects have their rows
 
@@ -104,6 +106,10 @@ type Options struct {
 	Lazy         bool             // rows may have Plain instead of Values and Fields
 }
 
+func (o Options) marks() rowdata.Marks {
+	return rowdata.Marks{Spelling: cell.Spelling{Missing: o.Missing}, OnNA: o.OnNA}
+}
+
 // Completer adds values to a row that has no Plain.
 type Completer func(d *Reader, row *Row) error
 
@@ -126,7 +132,7 @@ const (
 type Reader struct {
 	lines       *textinput.Lines
 	format      Format
-	spelling    cell.Spelling
+	marks       rowdata.Marks
 	named       bool
 	separatedBy byte
 	names       rowdata.Names
@@ -161,7 +167,7 @@ func open(in *textinput.Input, o Options) (*Reader, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &Reader{lines: lines, format: o.Format, spelling: cell.Spelling{Missing: o.Missing}}
+	d := &Reader{lines: lines, format: o.Format, marks: o.marks()}
 	switch magic := lines.Magic(); {
 	case o.Format.hasTexts():
 	case o.Record.Path != "" && !o.Record.Optional && (string(magic) == "PAR1" || string(magic) == "PK\x03\x04"):

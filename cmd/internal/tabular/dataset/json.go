@@ -159,7 +159,7 @@ func (o *objects) valuesOf(object []byte) ([]Value, error) {
 		}
 		text := strings.TrimSpace(rest[:len(s.Value)])
 		rest = rest[len(s.Value):]
-		if !o.spelling.IsMissing(text) {
+		if !o.marks.Drops(o.names.All()[id], text) {
 			row = o.set(row, Value{Text: text, Kind: String, Column: id})
 		}
 	}
@@ -176,7 +176,7 @@ func (o *objects) valuesOf(object []byte) ([]Value, error) {
 			}
 			v.Text = digits[string(n.Key)]
 		}
-		if !o.spelling.IsMissingNumber(n.Value) {
+		if !o.marks.IsMissingNumber(n.Value) {
 			row = o.set(row, v)
 		}
 	}

@@ -11,7 +11,6 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/charset"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/textinput"
-	"github.com/jubatus/jubatus-go/internal/cell"
 )
 
 // Message is the value of a record in a Kafka topic, and its position.
@@ -34,7 +33,7 @@ type Messages interface {
 
 // OpenMessages starts to read messages, each of which is like a line of a JSON Lines file.
 func OpenMessages(source Messages, o Options) *Reader {
-	d := &Reader{lines: textinput.None(), format: JSON, named: true, spelling: cell.Spelling{Missing: o.Missing}}
+	d := &Reader{lines: textinput.None(), format: JSON, named: true, marks: o.marks()}
 	d.messages = &objects{Reader: d, bare: o.NoFields, record: o.Record}
 	d.complete = o.Complete
 	d.next = func() (Row, error) {

@@ -13,7 +13,6 @@ import (
 
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
-	"github.com/jubatus/jubatus-go/internal/cell"
 )
 
 // chain reads several files one after the other, and matches their columns by name. The lines of its
@@ -39,7 +38,7 @@ type chain struct {
 // OpenAll is like Open for several files. Unless there is an error, the caller must call the Closer after reading.
 func OpenAll(ctx context.Context, parts []Part, o Options) (*Reader, io.Closer, error) {
 	o.Lazy = false // a plain line has the columns of its own file
-	d := &Reader{spelling: cell.Spelling{Missing: o.Missing}, categorical: map[int32]bool{}}
+	d := &Reader{marks: o.marks(), categorical: map[int32]bool{}}
 	d.zones = map[int32]*time.Location{}
 	d.complete, o.Complete = o.Complete, nil
 	c := &chain{Reader: d, ctx: ctx, options: o, parts: parts}
@@ -233,7 +232,7 @@ func (c *chain) adapt(row *Row, part *Part) (err error) {
 		if err != nil {
 			return err
 		}
-		if _, stored := r.names.Index(p.column); stored || c.spelling.IsMissing(p.value) {
+		if _, stored := r.names.Index(p.column); stored || c.marks.Drops(p.column, p.value) {
 			continue
 		}
 		row.Values = append(row.Values, Value{Text: p.value, Column: id})

@@ -64,6 +64,7 @@ func ReadFile(ctx context.Context, o Options, input dataset.Options) (*Files, er
 // outcomesInput returns how to read the file with the outcomes, given how to read the events.
 func (o Options) outcomesInput(input dataset.Options) dataset.Options {
 	own := dataset.Options{Missing: input.Missing, Encoding: input.Encoding, SkipBadLines: input.SkipBadLines, Names: []string{o.On.Outcome, o.Label}}
+	own.OnNA = input.OnNA
 	own.Record = dataset.Record{Path: input.Record.Path, Optional: true, Raw: input.Record.Raw}
 	return own
 }

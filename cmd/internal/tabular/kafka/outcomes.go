@@ -233,7 +233,7 @@ type rowParser struct {
 
 func newRowParser(input dataset.Options) rowParser {
 	record := dataset.Record{Path: input.Record.Path, Optional: input.Record.Optional}
-	return rowParser{input: dataset.Options{Missing: input.Missing, NoFields: true, Record: record}}
+	return rowParser{input: dataset.Options{Missing: input.Missing, OnNA: input.OnNA, NoFields: true, Record: record}}
 }
 
 // parse returns the row of a pending item, which is valid until the next call, and the reader that knows its columns.

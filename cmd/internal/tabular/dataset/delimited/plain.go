@@ -17,14 +17,14 @@ import (
 // Split returns the values of a Row's Plain, in the memory of spare, which may be nil.
 func (t *Table) Split(line string, spare []rowdata.Value) []rowdata.Value {
 	values, n, start, column := slices.Grow(spare[:0], t.names.Len())[:t.names.Len()], 0, 0, int32(0)
-	usual := t.spelling.Missing == nil
+	usual := t.marks.Missing == nil
 	for at := 0; at <= len(line); at += 64 {
 		for ends := fieldEnds(line[at:], t.separator); ends != 0; ends &= ends - 1 {
 			end := at + bits.TrailingZeros64(ends)
 			field := line[start:end]
 			start, column = end+1, column+1
 			if !usual || !isClean(field) {
-				if field = strings.TrimSpace(field); t.spelling.IsMissing(field) {
+				if field = strings.TrimSpace(field); t.marks.Drops(t.names.All()[column-1], field) {
 					continue
 				}
 			}
@@ -71,7 +71,7 @@ func (t *Table) SplitOne(line string, column int, spare []rowdata.Value) []rowda
 			line = line[:strings.IndexByte(line, t.separator)]
 		}
 	}
-	if line = strings.TrimSpace(line); t.spelling.IsMissing(line) {
+	if line = strings.TrimSpace(line); t.marks.Drops(t.names.All()[column], line) {
 		return spare[:0]
 	}
 	return append(spare[:0], rowdata.Value{Text: line, Column: int32(column)})

@@ -25,7 +25,7 @@ type Options struct {
 	SkipBadLines bool   // malformed lines are skipped instead of being errors
 	NoFields     bool   // rows need no Fields, and empty ones are left out
 	Lazy         bool   // rows may have Plain instead of Values and Fields
-	Spelling     cell.Spelling
+	Marks        rowdata.Marks
 	Hints        layout.Hints
 
 	// TakesWhole, unless it is nil, reports whether a malformed line of a table with one column is that column's value.
@@ -38,9 +38,9 @@ type Options struct {
 // Table reads the rows of a table, from a text with separators or from a sheet.
 type Table struct {
 	records
-	names    *rowdata.Names
-	notes    *rowdata.Notes
-	spelling cell.Spelling
+	names *rowdata.Names
+	notes *rowdata.Notes
+	marks rowdata.Marks
 
 	named   bool // whether the names are from a header
 	source  rowdata.Source
@@ -65,12 +65,12 @@ type Table struct {
 
 func newTable(o Options) *Table {
 	return &Table{
-		records:  records{separator: o.Separator, quotes: !o.NoQuotes, escape: o.Escape},
-		names:    o.Names,
-		notes:    o.Notes,
-		spelling: o.Spelling,
-		lenient:  o.SkipBadLines,
-		bare:     o.NoFields,
+		records: records{separator: o.Separator, quotes: !o.NoQuotes, escape: o.Escape},
+		names:   o.Names,
+		notes:   o.Notes,
+		marks:   o.Marks,
+		lenient: o.SkipBadLines,
+		bare:    o.NoFields,
 	}
 }
 
@@ -261,7 +261,7 @@ func (t *Table) row(x rowdata.Record) rowdata.Row {
 	row.Values = slices.Grow(t.values[:0], len(row.Fields))
 	for i, field := range row.Fields {
 		switch field = strings.TrimSpace(field); {
-		case t.spelling.IsMissing(field):
+		case t.marks.Drops(t.names.All()[i], field):
 		case x.Kinds != nil && x.Kinds[i] == rowdata.Number:
 			number, _ := cell.Point.Parse(field)
 			row.Values = append(row.Values, rowdata.Value{Number: number, Kind: rowdata.Number, Column: int32(i)})

@@ -130,7 +130,7 @@ func (r *Reader) addVectors(row *rowdata.Row) error {
 			if err != nil {
 				return err
 			}
-			if x-x == 0 && !r.spelling.IsMissingNumber(x) {
+			if x-x == 0 && !r.marks.IsMissingNumber(x) {
 				row.Values = append(row.Values, rowdata.Value{Number: x, Kind: rowdata.Number, Column: id})
 			}
 		}
