@@ -60,6 +60,7 @@ type Converter struct {
 	indexes      []int // indexes in the schema by column, or unknown
 	known        knownLabels
 	learns       bool     // whether weights are sent
+	scales       *scales  // nil unless the rows are from a topic
 	refusesCodes bool     // see checkCode
 	doubts       []string // warnings about how the columns are read
 	bad          problems // since the last Reset

@@ -103,6 +103,10 @@ func (c *Converter) addTargets() {
 func (c *Converter) Encode(x *Example) {
 	c.addTargets()
 	c.count++
+	if c.scales != nil {
+		x.Err = c.checkScales(x.Row)
+	}
+
 	texts, numbers, targets := &c.texts, &c.numbers, c.targets
 	texts.b, texts.n, numbers.b, numbers.n = texts.b[:0], 0, numbers.b[:0], 0
 	for i := range x.Row.Values {

@@ -73,3 +73,47 @@ func TestRecordsWithACodeAsTargetAreRejected(t *testing.T) {
 		}
 	}
 }
+
+func TestRecordsOnAnotherScaleAreRejected(t *testing.T) {
+	for _, test := range []struct {
+		values   string
+		want     Choices
+		rejected string
+	}{
+		{`950 "1.20K" 800`, Choices{}, `"1.20K"`},
+		{`"1.20K" "950"`, Choices{}, `"1.20K"`},
+		{`"1.2K" "3.4M"`, Choices{}, `"1.2K" "3.4M"`},
+		{`"1.2K" "12K"`, Choices{}, ""},
+		{`293 "295.5K"`, Choices{}, ""},
+		{`950 "1.20K"`, Choices{Numbers: []string{"x"}}, ""},
+		{`"950" "1.20K"`, Choices{Text: []string{"x"}}, ""},
+	} {
+		values := strings.Fields(test.values)
+		var records []string
+		for _, value := range values {
+			records = append(records, `{"x": `+value+`, "y": 1}`)
+		}
+		test.want.Label, test.want.Server, test.want.Type, test.want.Undeclared = "y", "regression", "regression", true
+		k := &Knowledge{Kinds: true, Columns: []client.Column{{Key: "x", Kind: "number", Count: 1}}}
+		learning, err := ForTraining(topic(t, records...), k, test.want)
+		if err != nil {
+			t.Fatal(err)
+		}
+		answering, _, err := ForPrediction(topic(t, records...), k, test.want)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		for _, c := range []*Converter{learning, answering} {
+			var rejected []string
+			for i, value := range values {
+				if x := c.Convert(c.First.At(i)); strings.Contains(fmt.Sprint(x.Err), "different scales") {
+					rejected = append(rejected, value)
+				}
+			}
+			if got := strings.Join(rejected, " "); got != test.rejected {
+				t.Errorf("%s: rejected %s, want %s", test.values, got, test.rejected)
+			}
+		}
+	}
+}
