@@ -78,8 +78,8 @@ class Dates(unittest.TestCase):
         days = pd.date_range("2022-01-01", periods=60, freq="9D")
         table = pd.DataFrame({"compact": days.strftime("%Y%m%d").astype(int), "date": 44562 + 9 * np.arange(60),
                               "week": days.strftime("%G-W%V"), "clock": TIMES[:60].strftime("%H:%d:%S"),
-                              "moscow": days.strftime("%Y-%m-%d 10:00 MSK"), "start": 1_700_000_000 + 3600 * np.arange(60),
-                              "price": 20000 + 37 * np.arange(60) ** 2})
+                              "moscow": days.strftime("%Y-%m-%d 10:00 MSK"),
+                              "start": 1_700_000_000 + 3600 * np.arange(60), "price": 20000 + np.arange(60) ** 2})
         self.assertEqual(notations(table),
                          {"compact": "ymd", "date": "excel", "week": "period", "clock": "h:mm:ss", "moscow": "ymd"})
         columns = JubatusRegressor().fit(table, range(60))._declared["columns"]
@@ -93,6 +93,7 @@ class Dates(unittest.TestCase):
         for values in ["01/02/2022", "03/02/2022"], ["2022-01-02 10:00 CST", "2022-01-03 10:00 CST"], ["950", "1.2K"]:
             with self.assertRaisesRegex(ValueError, "does not show what .* in the column 'x' means"):
                 notations(pd.DataFrame({"x": values}))
+        self.assertEqual(notations(pd.DataFrame({"x": ["01/02/2022"] * 2})), {})
         config = {"edition": 3, "method": "adaptive", "columns": {"x": "category"}}
         self.assertEqual(notations(pd.DataFrame({"x": ["01/02/2022", "03/02/2022"]}), config), {})
 

@@ -11,7 +11,6 @@ import pandas as pd
 import polars
 import pyarrow
 
-from jubatus import _zones
 from jubatus.estimators import JubatusClassifier
 
 Order = collections.namedtuple("Order", "at")
@@ -70,17 +69,15 @@ class Zones(unittest.TestCase):
     def test_a_few_rows_do_not_decide(self):
         self.assertEqual(zones(frame(TIMES[:9])), {})
 
-    def test_an_offset_without_a_database_of_zones(self):
-        texts = frame(TIMES[:120].astype(str))
+    def test_offsets_need_no_database_of_zones(self):
+        texts = frame(TIMES.astype(str))
         with mock.patch("zoneinfo.ZoneInfo", side_effect=zoneinfo.ZoneInfoNotFoundError):
-            self.assertEqual(zones(texts), {})
+            self.assertEqual(zones(texts), {"at": NEW_YORK})
 
-    def test_a_type_with_a_zone_needs_only_the_first_rows(self):
-        arrow = pyarrow.table(frame(TIMES))
-        for table in frame(TIMES), arrow, polars.from_arrow(arrow), arrow.to_pandas(types_mapper=pd.ArrowDtype):
-            with mock.patch.object(_zones, "_time", wraps=_zones._time) as read:
-                self.assertEqual(zones(table), {"at": NEW_YORK})
-            self.assertLess(read.call_count, 20)
+    def test_types_with_a_zone(self):
+        arrow = pyarrow.table(frame(TIMES[:120].tz_convert("America/Toronto")))
+        for table in arrow, polars.from_arrow(arrow), arrow.to_pandas(), arrow.to_pandas(types_mapper=pd.ArrowDtype):
+            self.assertEqual(zones(table), {"at": "America/Toronto"})
 
     def test_the_configuration_decides(self):
         config = {"edition": 3, "method": "adaptive", "columns": {"at": "time", "order": "ignored"}}

@@ -16,7 +16,6 @@ func dateCases(t testing.TB) (cases [][3]string) {
 		t.Fatal(err)
 	}
 
-	// Python's estimators, which share the file, need not judge these.
 	return append(cases, [][3]string{
 		{"2024-12-31 13:05", "dmy", "2024-12-31 13:05"},
 		{"12/31/2024", "dmy", ""},

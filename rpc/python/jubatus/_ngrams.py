@@ -50,7 +50,7 @@ def _strings(table: Table, columns: Columns, wanted: Callable[[str], bool]) -> d
                 continue
             present = [value for value in values if not _is_missing(value)][:_ENOUGH_VALUES]
             seen[key] += len(present)
-            worded[key].extend(str(value) for value in present if _has_words(value))
+            worded[key].extend(str(value) for value in present if isinstance(value, str) and _LETTER.search(value))
             if seen[key] >= _ENOUGH_VALUES:
                 complete.add(key)
         if len(complete) == table.width:
@@ -58,10 +58,6 @@ def _strings(table: Table, columns: Columns, wanted: Callable[[str], bool]) -> d
 
     named = {columns._name(key): values for key, values in worded.items() if 2 * len(values) > seen[key]}
     return {name: named[name] for name in sorted(named) if wanted(name)}
-
-
-def _has_words(value: Any) -> bool:
-    return isinstance(value, str) and bool(_LETTER.search(value))
 
 
 def _is_free_text(values: list[str]) -> bool:

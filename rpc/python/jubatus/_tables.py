@@ -30,14 +30,12 @@ class Table:
         self.texts = False
         self.tuples = False  # whether the rows are Spark's, which are matched by position if their names do not match
         self.categories: list[str] = []  # the columns that a frame stores as such
-        self.zoned: set[str] = set()  # the columns whose type has one time zone for all values
         columns = _values.columns(X)
         if columns is not None:
             self.names = [_key(column) for column in columns]
             self.count, self.width = len(X), len(columns)
             self.categories = [name for name, kind in zip(self.names, _types(X))
                                if str(kind).lower().startswith(("categor", "enum", "dictionary"))]
-            self.zoned = {name for name, kind in zip(self.names, _types(X)) if _has_zone(kind)}
         elif self.sparse and X.ndim == 2:
             self._read_sparse(X.tocsr())
         elif getattr(X, "ndim", 0) == 2:
@@ -254,12 +252,6 @@ def _named(row: Any) -> Mapping[str, Any]:
 def _types(frame: Any) -> list[Any]:
     """Returns the types of the columns of pandas, Polars or Arrow."""
     return list(frame.schema.types if hasattr(frame, "to_pylist") else getattr(frame, "dtypes", ()))
-
-
-def _has_zone(kind: Any) -> bool:
-    """Reports whether a type of pandas, Polars or Arrow is that of times in a zone."""
-    kind = getattr(kind, "pyarrow_dtype", kind)
-    return bool(getattr(kind, "tz", None) or getattr(kind, "time_zone", None))
 
 
 def _key(column: Any) -> str:

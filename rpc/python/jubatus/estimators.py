@@ -10,7 +10,7 @@ import warnings
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import Any, TypeVar
 
-from . import _labels, _locks, _model, _modelfile, _ngrams, _notations, _stored_columns, _tables, _zones
+from . import _labels, _locks, _model, _modelfile, _ngrams, _notations, _stored_columns, _tables
 from . import program as _program
 from .classifier.client import Classifier as _Classifier
 from .common import _chunks, _forms, _values
@@ -208,9 +208,9 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
         if path is None:
             self._columns = columns
             self._present_forms = True
-            self._declare(table)
+            zoned = self._declare(table)
             self._model = _model.Model(self._SERVICE, self._declared or self.config or self._CONFIG)
-            self._declare_zones(table)
+            self._drop_unknown_zones(zoned)
         elif self._continue_file(path, table, columns):
             self._publish_columns()
             return
@@ -277,49 +277,45 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
         examples = (b"\x92" + _packb(target) + datum for target, datum in pairs)
         return examples if weights is None else itertools.compress(examples, weights)
 
-    def _declare(self, table: _tables.Table) -> None:
-        """Adds the kinds of a table's columns and the column of weights to the configuration, if it can have them."""
+    def _declare(self, table: _tables.Table) -> list[str]:
+        """Adds the kinds of a table's columns and the column of weights to the configuration, if it can have them.
+
+        Returns the keys that have got a zone.
+        """
         self._declared, self._weighted = _declarable(self.config or self._CONFIG), False
         if self._declared is None and self.ngrams:
             raise ValueError('ngrams needs a model with "edition": 3, "method": "adaptive" and no converter but "auto"')
         if self._declared is None:
-            return
+            return []
         columns = self._declared["columns"]
         kinds = [kind.get("kind") if isinstance(kind, Mapping) else kind for kind in columns.values()]
         self._weighted = "weight" not in kinds and _WEIGHT not in columns
         if self._weighted:
             columns[_WEIGHT] = "weight"
 
-        notations = _notations.of(table, self._columns, self._is_undeclared, self.program)
+        def undeclared(name: str) -> bool:
+            # The declaration of an object, such as ignored, also applies to its members.
+            return not _stored_columns.roots(self._key(name)) & columns.keys()
+
+        notations = _notations.of(table, self._columns, undeclared, self.program)
         written = {name: each for name, each in notations.items() if each is not None}
         for name, kind in {**self._columns.declarations(table), **written}.items():
             if len(columns) < _MAX_DECLARATIONS:
                 columns.setdefault(self._key(name), kind)
         if self.ngrams:
             _ngrams.declare(table, self._columns, columns, self._key, notations)
+        return [self._key(name) for name, each in written.items() if "zone" in each and self._key(name) in columns]
 
-    def _is_undeclared(self, name: str) -> bool:
-        """Reports whether the configuration leaves a column open. The declaration of an object covers its members."""
-        declared = self._declared["columns"] if self._declared else {}
-        return not _stored_columns.roots(self._key(name)) & declared.keys()
-
-    def _declare_zones(self, table: _tables.Table) -> None:
-        """Replaces the empty model by one that knows the zones of undeclared columns, if the program has them."""
-        if self._declared is None:
+    def _drop_unknown_zones(self, keys: list[str]) -> None:
+        """Replaces the empty model by one without the zones of some keys, if the program does not start with them."""
+        if not keys or self._declared is None:
             return
-        zoned = {self._key(name): {"kind": "time", "zone": zone, "guessed": True}
-                 for name, zone in _zones.of(table, self._columns, self._is_undeclared).items()}
-        if not zoned:
-            return
-
-        declared = dict(self._declared, columns={**self._declared["columns"], **zoned})
-        model = _model.Model(self._SERVICE, declared)
         try:
-            model.client(self.program)
-        except _program.StartError:
-            return  # the program lacks a zone; the next start reports any other cause
-        self._declared = declared
-        self._model = model
+            self._model.client(self.program)
+        except _program.StartError:  # the next start reports any other cause
+            for key in keys:
+                del self._declared["columns"][key]["zone"]
+            self._model = _model.Model(self._SERVICE, self._declared)
 
     def _key(self, name: str) -> str:
         """Returns the key for a column. None has that of the weights, and no two have the same."""

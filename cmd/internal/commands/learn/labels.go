@@ -26,14 +26,10 @@ func (s *columnSet) has(name string) bool {
 	return found
 }
 
-// lostLabelNA reports whether a label so far was NA, and has been taken for a missing value by default.
-func (r *run) lostLabelNA() bool {
-	return r.Rows.Type == "classifier" && r.input.Missing == nil && r.withNA.has(r.Rows.Names()[r.Rows.Label])
-}
-
-// checkLabelNA returns an error if a lost NA is among labels that resemble it.
+// checkLabelNA returns an error if NA has been taken for a missing value by default, among labels that resemble it.
 func (r *run) checkLabelNA() error {
-	if !r.lostLabelNA() || !r.Rows.LabelsResembleNA() {
+	isLost := r.Rows.Type == "classifier" && r.withNA.has(r.Rows.Names()[r.Rows.Label])
+	if !isLost || r.input.Missing != nil || !r.Rows.LabelsResembleNA() {
 		return nil
 	}
 	return fmt.Errorf("%s: NA in the column %.40q may be a label or a missing value. %s", r.Rows.Name, r.Rows.Names()[r.Rows.Label], adviceForNA)

@@ -32,11 +32,12 @@ func run(c *cli.Context, args []string) error {
 	}
 	defer t.Close()
 
-	found, ambiguous := examples.Notations(t)
-	members := make([]string, len(found))
-	for i, d := range found {
+	found := examples.FindNotations(t)
+	members := make([]string, len(found.Columns))
+	for i, d := range found.Columns {
 		members[i] = d.String()
 	}
-	_, err = fmt.Fprintf(c.App.Writer, `{"columns": {%s}, "ambiguous": %s}`+"\n", strings.Join(members, ", "), display.JSON(ambiguous))
+	_, err = fmt.Fprintf(c.App.Writer, `{"columns": {%s}, "ambiguous": %s, "other_zones": %s}`+"\n",
+		strings.Join(members, ", "), display.JSON(found.Ambiguous), display.JSON(found.OtherZones))
 	return err
 }

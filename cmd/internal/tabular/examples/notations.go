@@ -8,9 +8,15 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wire/declared"
 )
 
-// Notations decides how a new model with a label reads a table of its inputs. It returns the declarations of the times and of the
-// numbers that are not plain. ambiguous has an example from each column for which learn would need an option, by name.
-func Notations(t *table.Table) (found []declared.Column, ambiguous map[string]string) {
+// Notations describes how the inputs in a table are written.
+type Notations struct {
+	Columns    []declared.Column // of the times, and of the numbers that are not plain
+	Ambiguous  map[string]string // an example from each column for which learn would need an option
+	OtherZones map[string]string // by column: a zone that fits the times as well as the declared one
+}
+
+// FindNotations decides how a new model with a label reads a table of its inputs.
+func FindNotations(t *table.Table) Notations {
 	want := Choices{kinds: true, guessing: true}
 	s := emptySchema(t, want)
 	s.Label = len(t.Names()) // it is not in the table
@@ -22,20 +28,23 @@ func Notations(t *table.Table) (found []declared.Column, ambiguous map[string]st
 	s.chooseZones(t, "", true)
 	s.listKinds()
 
+	n := Notations{Ambiguous: map[string]string{}, OtherZones: map[string]string{}}
 	for _, d := range s.declarations {
 		if d.Kind == cell.Time || d.Kind == cell.Number && !d.IsPlain() {
-			found = append(found, d)
+			n.Columns = append(n.Columns, d)
 		}
 	}
 
-	ambiguous = map[string]string{}
 	for i, c := range s.Columns {
 		switch own := &s.stats[i]; {
+		case !own.varies && own.present > 1: // learn would leave it out
+		case c.otherZone != nil:
+			n.OtherZones[c.Name] = c.otherZone.String()
 		case c.Use == AsNumber && own.otherScale() != "":
-			ambiguous[c.Name] = own.sizes[own.spelling.Unit].example
+			n.Ambiguous[c.Name] = own.sizes[own.spelling.Unit].example
 		case c.Use != AsTime && (own.dates.unproven || cell.HasUnknownZone(own.example)):
-			ambiguous[c.Name] = cmp.Or(own.dates.Example, own.example)
+			n.Ambiguous[c.Name] = cmp.Or(own.dates.Example, own.example)
 		}
 	}
-	return found, ambiguous
+	return n
 }
