@@ -19,7 +19,7 @@ _MOST_ROWS, _FEWEST_ROWS = 20000, 1000  # of a sample, which comes from all part
 _VALUES = 500000  # in a sample, unless that would have too few rows
 _LONGEST = 100  # the rest of a text shows nothing about its notation
 _DECISIVE = 100  # a column is not examined further if so many of its first values need no notation
-_FEWEST_FOR_ZONE = 10  # fewer times of a stream from many zones often have one zone by chance
+_FEWEST_TIMES = 10  # fewer times of a stream from many zones often have one zone by chance
 _SMALLEST_TIME = 18264  # Excel's number for 1950; all other numbers for times are larger
 _WRITTEN = re.compile(r"(?=.*\d).{1,64}")  # a text that may be a time or a number
 
@@ -45,6 +45,8 @@ def of(table: Table, columns: Columns, wanted: Callable[[str], bool], path: _mod
     for key, values in samples.items():
         if _is_period(values[0]):  # it can be a year, whose text does not show that
             found[key] = {"kind": "time", "notation": "period", "guessed": True}
+        if found.get(key, {}).get("notation") == "period" and len(values) < _FEWEST_TIMES and len(set(values)) == 1:
+            del found[key]  # a few equal months may be a name
         if key not in found or found[key]["kind"] != "time":
             continue
 
@@ -67,7 +69,7 @@ def _ask(samples: Mapping[str, list[Any]], path: _modelfile.Path | None) -> Any:
 
 def _choose_zone(declaration: dict[str, Any], key: str, values: list[Any], other: str | None) -> None:
     """Corrects the zone that the program has inferred from offsets. other fits them as well."""
-    if len(values) < _FEWEST_FOR_ZONE:
+    if len(values) < _FEWEST_TIMES:
         declaration.pop("zone", None)
     elif named := _zones.common(values):
         declaration["zone"] = named
