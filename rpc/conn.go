@@ -224,7 +224,7 @@ func (c *conn) answerRequests() error {
 		}
 		more, err := c.read()
 		if errors.Is(err, budget.ErrFull) {
-			more, err = true, c.refuseMessage(err)
+			more, err = true, c.refuseForMemory(err)
 		}
 		if err != nil || !more {
 			return err

@@ -14,15 +14,11 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// maxDirectParamsSize is the size of the largest params that Execute supports. Larger calls use a connection from Dial,
-// which enforces the limits on requests. The overhead of a connection is negligible for calls of that size.
-const maxDirectParamsSize = largeBufferSize
-
 // Executes reports whether Execute supports a call of method whose params have size bytes. If not, the call must be
-// made over a connection from Dial.
+// made over a connection from Dial, which needs memory for further copies of the params.
 func (s *Server) Executes(method string, size int) bool {
 	m := (*s.methods.Load())[method]
-	return m != nil && uint64(size) <= min(maxDirectParamsSize, s.maxFrame()/2)
+	return m != nil && uint64(size) <= min(MaxRequest, s.maxFrame()/2)
 }
 
 // Execute runs a call for an HTTP handler directly in the handler's goroutine. It returns what a Client would return

@@ -269,7 +269,7 @@ func TestLargeRequest(t *testing.T) {
 	}
 	defer c.Close()
 	large := make([]byte, 65<<20)
-	if _, err := c.CallArgs(t.Context(), "echo", large); err == nil || err.Error() != "the request is too large: it may have 64 MiB" {
+	if _, err := c.CallArgs(t.Context(), "echo", large); err == nil || err.Error() != "the request is too large: it may have 64 MiB; send less at a time" {
 		t.Error(err)
 	}
 	if _, err := c.CallArgs(t.Context(), "put_diff", large); err != nil {
@@ -294,7 +294,7 @@ func TestIdleAfterLargeRequest(t *testing.T) {
 		nc := l.connect(t)
 		defer nc.Close()
 		nc.Write(append(request(1, "echo", 0xda, 0, 200), make([]byte, 200)...))
-		if _, err := io.ReadFull(nc, make([]byte, 7+len("the request is too large: it may have 100 bytes"))); err != nil {
+		if _, err := io.ReadFull(nc, make([]byte, 7+len("the request is too large: it may have 100 bytes; send less at a time"))); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Hour)

@@ -2,6 +2,7 @@ package rpc
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 
 	"github.com/jubatus/jubatus-go/internal/budget"
@@ -41,7 +42,15 @@ func (c *conn) refuseOrRaiseSizeLimit() error {
 		return c.refuseMessage(err)
 	}
 	c.s.stats.tooLargeRequests.Add(1)
-	return c.refuseMessage(fmt.Errorf("%w: it may have %s", ErrTooLarge, budget.Size(int64(c.in.currentLimit))))
+	return c.refuseMessage(fmt.Errorf("%w: it may have %s; send less at a time", ErrTooLarge, budget.Size(int64(c.in.currentLimit))))
+}
+
+// refuseForMemory refuses the present message because the buffer cannot grow. If it never can, its size is the limit.
+func (c *conn) refuseForMemory(reason error) error {
+	if errors.Is(reason, ErrTooLarge) {
+		reason = fmt.Errorf("%w, at most %s", reason, budget.Size(int64(max(len(c.in.buf), busyBufferSize))))
+	}
+	return c.refuseMessage(reason)
 }
 
 // refuseMessage answers the present message with reason, and skips the rest of it. Closing the connection would lose

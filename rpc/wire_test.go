@@ -185,7 +185,7 @@ func TestMaxFrame(t *testing.T) {
 	if got := exchange(t, addr, small); !bytes.Equal(got, hexBytes(t, "94 01 01 c0 c3")) {
 		t.Errorf("message below the limit: % x", got)
 	}
-	refused := append(appendError(appendResponseHeader(nil, 1), errors.New("the request is too large: it may have 100 bytes")), hexBytes(t, okLabels)...)
+	refused := append(appendError(appendResponseHeader(nil, 1), errors.New("the request is too large: it may have 100 bytes; send less at a time")), hexBytes(t, okLabels)...)
 	for name, large := range map[string][]byte{
 		"raw":      request(1, "any", append([]byte{0x91, 0xda, 0, 101}, make([]byte, 101)...)...),
 		"elements": request(1, "any", append([]byte{0xdc, 0, 99}, make([]byte, 99)...)...),

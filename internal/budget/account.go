@@ -80,7 +80,8 @@ func (a *Account) Close() {
 }
 
 // Acquire waits until there are n more bytes for a request that is arriving. The error is
-// an ErrFull if the request is refused, and otherwise the context's.
+// an ErrFull if the request is refused, and otherwise the context's. If repeating the request
+// would not help, it is also an outcome.TooLarge.
 func (a *Account) Acquire(ctx context.Context, n int) error {
 	if a == nil {
 		return nil
@@ -110,14 +111,26 @@ func (a *Account) Acquire(ctx context.Context, n int) error {
 	if a.size == 0 {
 		a.refused.Store(false)
 	}
-	if a.waits == nil { // a response is arriving, so its call has been executed
-		return b.refuse(outcome.ResultBusy)
-	}
-	if !possible {
+	isResult := a.waits == nil // its call has been executed
+	// Idle connections keep some memory, so a request that needs nearly all of it would be refused again.
+	needsNearlyAll := a.size+more > b.limit-b.limit/4
+	switch {
+	case !possible && isResult:
 		b.refused.Add(1)
-		return fmt.Errorf("%w for the request: requests and replies together may have %s (option --memory); send less at a time", ErrFull, Size(b.limit))
+		return fmt.Errorf("%w for the result: requests and replies together may have %s (option --memory); request less at a time", ErrFull, Size(b.limit))
+	case isResult:
+		return b.refuse(outcome.ResultBusy)
+	case !possible || needsNearlyAll:
+		b.refused.Add(1)
+		return b.tooLarge()
 	}
 	return b.refuse(outcome.RequestBusy)
+}
+
+// tooLarge returns the error for a request that would hardly fit even if it were the only one.
+func (b *Budget) tooLarge() error {
+	err := fmt.Errorf("%w: requests and replies together may have %s (option --memory); send less at a time", outcome.TooLarge, Size(b.limit))
+	return outcome.TooLarge.Mark(outcome.NoMemory.Mark(err))
 }
 
 // wait waits until memory is released. If that takes too long, it refuses requests. It

@@ -216,8 +216,36 @@ func TestConcurrently(t *testing.T) {
 
 // A proxy that has no memory for a response must not report that the call was not executed.
 func TestRefusedResponse(t *testing.T) {
-	err := New(1<<20).Account(nil, nil).Acquire(t.Context(), 2<<20)
+	b := New(1 << 20)
+	b.Add(1 << 20)
+	err := b.Account(nil, nil).Acquire(t.Context(), 1<<19)
 	if !errors.Is(err, outcome.ResultBusy) || !errors.Is(err, ErrFull) {
 		t.Errorf("got %v", err)
+	}
+
+	err = b.Account(nil, nil).Acquire(t.Context(), 2<<20)
+	if kind := outcome.Of(err); kind.Effect == outcome.NoEffect || kind.Transient() || !errors.Is(err, ErrFull) {
+		t.Errorf("a response that never fits: %v", err)
+	}
+}
+
+func TestARequestThatNeverFitsIsTooLarge(t *testing.T) {
+	err := New(1<<20).Account(func() bool { return false }, func() {}).Acquire(t.Context(), 2<<20)
+	if outcome.Of(err) != outcome.TooLarge || !errors.Is(err, ErrFull) {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestARequestThatNeedsNearlyAllMemoryIsTooLarge(t *testing.T) {
+	for own, want := range map[int]*outcome.Kind{40: outcome.RequestBusy, 69: outcome.TooLarge} {
+		synctest.Test(t, func(t *testing.T) {
+			b := New(80 * mib)
+			b.Add((70 - own) * mib)
+			a := b.Account(func() bool { return false }, func() {})
+			a.Add(own * mib)
+			if err := a.Acquire(t.Context(), mib); outcome.Of(err) != want {
+				t.Errorf("with %d MiB: %v", own, err)
+			}
+		})
 	}
 }

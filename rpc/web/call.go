@@ -137,11 +137,11 @@ func (s *site) answer(w http.ResponseWriter, r *http.Request, t target, b *body)
 		return nil, unauthorized(w, rpc.ErrToken)
 	}
 
-	result, err := s.execute(r, t.Name, params, b)
+	result, err := s.execute(r.Context(), r, t.Name, params)
+	b.hold(len(result))
 	if err != nil {
 		return nil, err
 	}
-	b.hold(len(result))
 	next, text := newBuffer(min(4*len(result), maxPooled))
 	text, err = jsonwire.AppendResult(text, t.Result.Type, result)
 	b.replace(next)
@@ -153,21 +153,14 @@ func (s *site) answer(w http.ResponseWriter, r *http.Request, t target, b *body)
 	return text, err
 }
 
-// execute makes a call whose params b holds, without a connection if the server can do that.
-func (s *site) execute(r *http.Request, method string, params []byte, b *body) ([]byte, error) {
+// execute makes a call for a request, without a connection if the server can do that.
+func (s *site) execute(ctx context.Context, r *http.Request, method string, params []byte) ([]byte, error) {
 	if s.server.Executes(method, len(params)) {
-		defer b.hold(0)
-		return s.server.Execute(r.Context(), peer(r.RemoteAddr), caller(r), method, params)
+		return s.server.Execute(ctx, peer(r.RemoteAddr), caller(r), method, params)
 	}
 	c := rpc.NewClient("", s.client(r))
 	defer c.Close()
-	call, err := c.Send(method, params)
-	b.buffer.release() // the client has a copy
-	b.hold(0)
-	if err != nil {
-		return nil, err
-	}
-	return call.Wait(r.Context())
+	return c.Call(ctx, method, params)
 }
 
 // arguments returns the params of a call, which b holds.

@@ -41,10 +41,10 @@ func TestEncodingsAndExpansion(t *testing.T) {
 		{"gzip", "", example, 400, "gzip: invalid header"},
 		{"gzip", "", zipped(example)[:20], 400, "incomplete"},
 		{"gzip", lines, zipped(example + `["b",{}]`)[:len(zipped(example+`["b",{}]`))-4], 200, "1\n" + `{"error"`},
-		{"gzip", "", zipped(strings.Repeat(" ", 16<<20)), 429, "--memory"},
+		{"gzip", "", zipped(strings.Repeat(" ", 16<<20)), 413, "--memory"},
 		{"br", "", example, 415, "unknown_encoding"},
-		{"", "", expanding, 429, "--memory"},
-		{"", lines, expanding + example, 200, `send less at a time","method":"train"}}` + "\n1\n"},
+		{"", "", expanding, 413, "--memory"},
+		{"", lines, expanding + example, 200, `of this JSON would fit","method":"train"}}` + "\n1\n"},
 	} {
 		r, _ := http.NewRequestWithContext(t.Context(), http.MethodPost, "http://"+addr+"/v1/train", strings.NewReader(test.body))
 		r.Header = http.Header{"Content-Encoding": {test.encoding}, "Content-Type": {test.contentType}}

@@ -66,7 +66,7 @@ func TestMemory(t *testing.T) {
 	if answer := post(t, addr, "/v1/set_label", 100<<20); !strings.HasPrefix(answer, "HTTP/1.1 413 ") {
 		t.Errorf("a body of 100 MiB: %.200s", answer)
 	}
-	if answer := post(t, addr, "/v1/set_label", 31<<20); !strings.HasPrefix(answer, "HTTP/1.1 429 ") || !strings.Contains(answer, "(option --memory)") {
+	if answer := post(t, addr, "/v1/set_label", 31<<20); !strings.HasPrefix(answer, "HTTP/1.1 413 ") || !strings.Contains(answer, "(option --memory)") {
 		t.Errorf("a body for which there is no memory: %.300s", answer)
 	}
 	// The text has six bytes for each of the string.

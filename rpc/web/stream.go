@@ -23,6 +23,8 @@ const (
 	// lineBuffer is for the lines that arrive, and maxLine is the largest size of one.
 	lineBuffer = 64 << 10
 	maxLine    = 1 << 20
+	// maxPipelined is the size of params above which a line is executed by itself. A connection would need several copies of them.
+	maxPipelined = 1 << 20
 	// maxAnswers is the size of results from which on they do not wait for more.
 	maxAnswers = 64 << 10
 	// pause is how long a client may leave results unread.
@@ -43,6 +45,7 @@ type stream struct {
 	pool       *rpc.Pool
 	sent       chan sentLine
 	halfDuplex bool
+	execute    func(ctx context.Context, params []byte) ([]byte, error) // makes a call without the pool
 
 	lines   *budget.Account // has the memory for lines
 	reading atomic.Bool     // one
@@ -53,6 +56,10 @@ type stream struct {
 type sentLine struct {
 	call *rpc.Pending
 	err  error
+
+	// A large line has params instead of a call. It is executed when all earlier ones have been answered.
+	params   []byte
+	executed chan struct{} // is closed then
 }
 
 func (s *site) stream(w http.ResponseWriter, r *http.Request, t target, compressed bool) {
@@ -61,6 +68,7 @@ func (s *site) stream(w http.ResponseWriter, r *http.Request, t target, compress
 		pool:    rpc.NewPool(rpc.PoolOptions{Client: s.client(r), Expire: 24 * time.Hour}),
 		results: s.server.Memory(), halfDuplex: r.Header.Get(halfDuplexHeader) != "",
 	}
+	st.execute = func(ctx context.Context, params []byte) ([]byte, error) { return s.execute(ctx, r, t.Name, params) }
 	st.lines = st.results.Account(st.reading.Load, st.interrupt)
 	defer st.pool.Close()
 	if err := st.ctrl.EnableFullDuplex(); err != nil {
@@ -125,7 +133,7 @@ func (s *stream) send(ctx context.Context, from io.Reader) {
 			return
 		}
 		if len(bytes.TrimSpace(line)) > 0 || err == nil && len(s.Args) == 0 {
-			if !s.queue(ctx, s.start(ctx, line)) {
+			if !s.start(ctx, line) {
 				return
 			}
 		}
@@ -138,13 +146,16 @@ func (s *stream) send(ctx context.Context, from io.Reader) {
 	}
 }
 
-func (s *stream) start(ctx context.Context, line []byte) sentLine {
+// start begins the call for a line, and reports whether further ones are wanted.
+func (s *stream) start(ctx context.Context, line []byte) bool {
 	reserved := 0
-	defer func() {
+	release := func() {
 		if reserved > 0 {
-			s.lines.Add(-reserved) // the client has a copy
+			s.lines.Add(-reserved)
+			reserved = 0
 		}
-	}()
+	}
+	defer release()
 	params, err := jsonwire.AppendArgsWithin(s.appendHead(nil), s.Method, line, func(n int) error {
 		err := s.lines.Acquire(ctx, n)
 		if err == nil {
@@ -153,10 +164,31 @@ func (s *stream) start(ctx context.Context, line []byte) sentLine {
 		return err
 	})
 	if err != nil {
-		return sentLine{err: explain(err, s.Name)} // now, because it refers to the line, whose buffer is reused
+		release()
+		return s.queue(ctx, sentLine{err: explain(err, s.Name)}) // now, because it refers to the line, whose buffer is reused
 	}
-	call, err := s.pool.Send("", 0, s.Name, s.appendTail(params))
-	return sentLine{call, err}
+
+	if params = s.appendTail(params); len(params) > maxPipelined {
+		s.lines.Add(len(params) - reserved)
+		reserved = len(params)
+		return s.await(ctx, sentLine{params: params, executed: make(chan struct{})})
+	}
+	call, err := s.pool.Send("", 0, s.Name, params)
+	release() // the client has a copy
+	return s.queue(ctx, sentLine{call: call, err: err})
+}
+
+// await is queue for a large line. It returns when that has been executed.
+func (s *stream) await(ctx context.Context, l sentLine) bool {
+	if !s.queue(ctx, l) {
+		return false
+	}
+	select {
+	case <-l.executed:
+		return true
+	case <-ctx.Done():
+		return false
+	}
 }
 
 func (s *stream) queue(ctx context.Context, l sentLine) bool {
@@ -215,10 +247,7 @@ func (s *stream) write(results []byte) bool {
 }
 
 func (s *stream) answer(ctx context.Context, l sentLine) ([]byte, error) {
-	if l.err != nil {
-		return nil, l.err
-	}
-	result, err := l.call.Wait(ctx)
+	result, err := s.result(ctx, l)
 	if err != nil {
 		return nil, err
 	}
@@ -227,6 +256,18 @@ func (s *stream) answer(ctx context.Context, l sentLine) ([]byte, error) {
 		err = s.results.Reply(len(text))
 	}
 	return text, err
+}
+
+// result waits for that of a line, in MessagePack.
+func (s *stream) result(ctx context.Context, l sentLine) ([]byte, error) {
+	switch {
+	case l.err != nil:
+		return nil, l.err
+	case l.call != nil:
+		return l.call.Wait(ctx)
+	}
+	defer close(l.executed)
+	return s.execute(ctx, l.params)
 }
 
 // readLine returns the next line, with the error that ended it. If it is longer than
@@ -242,7 +283,7 @@ func (s *stream) readLine(ctx context.Context, in *bufio.Reader) ([]byte, error)
 	long := bytes.Clone(line)
 	for errors.Is(err, bufio.ErrBufferFull) {
 		if len(long) > maxLine {
-			return nil, &callError{status: http.StatusRequestEntityTooLarge, Code: "too_large", Message: "a line may have 1 MiB"}
+			return nil, &callError{status: http.StatusRequestEntityTooLarge, Code: "too_large", Message: "a line may have 1 MiB; divide its rows among several lines"}
 		}
 		line, err = in.ReadSlice('\n')
 		long = append(long, line...)

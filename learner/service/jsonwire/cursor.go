@@ -5,10 +5,14 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"sync"
 	"unicode/utf8"
 
+	"github.com/jubatus/jubatus-go/internal/budget"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/datum"
+	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -47,12 +51,25 @@ func (c *cursor) account() error {
 	if more < reserveStep || c.reserve == nil {
 		return nil
 	}
-	err := c.reserve(2 * more)
+
+	err := errExpanded
+	if c.reserved+more <= maxArgs {
+		err = c.reserve(2 * more)
+	}
+	if errors.Is(err, outcome.TooLarge) {
+		return fmt.Errorf("%w. The first %s of this JSON would fit", err, budget.Size(int64(c.pos-c.pos/8)))
+	}
 	if err == nil {
 		c.reserved += more
 	}
 	return err
 }
+
+// maxArgs leaves room in a request for its method, and for what is added after the last reservation.
+const maxArgs = rpc.MaxRequest - 2*reserveStep
+
+var errExpanded = fmt.Errorf("%w: its values and their keys may have %s, which is about three million numbers; send fewer rows in a call",
+	outcome.TooLarge, budget.Size(rpc.MaxRequest))
 
 // newCursor returns a cursor at the start of a JSON value, which may only be
 // followed by white space.
@@ -116,7 +133,7 @@ func (c *cursor) next() byte {
 // enter moves past the beginning of a container.
 func (c *cursor) enter() error {
 	if c.depth++; c.depth > mpack.MaxDepth {
-		return c.fail("there are too many containers within each other")
+		return c.fail(fmt.Sprintf("there are too many containers within each other: at most %d arrays and objects", mpack.MaxDepth))
 	}
 	c.pos++
 	return nil
