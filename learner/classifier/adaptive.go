@@ -1,6 +1,7 @@
 package classifier
 
 import (
+	"cmp"
 	"strconv"
 
 	"github.com/jubatus/jubatus-go/learner/adaptive"
@@ -25,6 +26,7 @@ type adaptiveMethod struct {
 	counts        *shared.Counts
 	network       *neural.Network     // nil for none
 	unlearner     unlearner.Unlearner // nil for none
+	limit         labelLimit          // applies without an unlearner
 	probabilities bool                // whether scores are probabilities
 	quality       *quality            // nil if evaluation is off
 
@@ -34,6 +36,9 @@ type adaptiveMethod struct {
 
 func readAdaptive(parameter *config.Value, e edition.Edition, nonlinear bool, env engine.Env) (method, error) {
 	a := &adaptiveMethod{table: adaptive.New(env.Cluster), counts: shared.NewCounts(), learn: learnByDensity}
+	a.limit.max = defaultMaxLabels
+	a.limit.count = func() int { return len(a.table.Listing()) }
+	a.limit.has = func(label []byte) bool { return a.table.Find(label) != adaptive.NoLabel }
 	if e >= edition.Second {
 		a.learn = (*adaptive.Table).LearnOdds
 	}
@@ -43,8 +48,9 @@ func readAdaptive(parameter *config.Value, e edition.Edition, nonlinear bool, en
 		if e >= edition.Second {
 			o.OptBool("linear")
 		}
+		a.limit.read(o)
 		settings := unlearner.Read(o)
-		if err := o.Err(); err != nil {
+		if err := cmp.Or(o.Err(), a.limit.validate()); err != nil {
 			return nil, err
 		}
 		u, err := unlearner.New(settings, env.Now)

@@ -103,7 +103,8 @@ func (c Classifier) Waiting() *waiting.Store { return c.pending }
 func (c Classifier) Handlers() map[string]engine.Handler {
 	convert := c.Converter.ConvertUpdateSorted
 	var probability probabilityFunc
-	if a, ok := c.Model.(*adaptiveMethod); ok {
+	a, isAdaptive := c.Model.(*adaptiveMethod)
+	if isAdaptive {
 		convert, probability = c.Converter.ConvertUpdate, a.probability // keys may repeat
 	}
 	predict := func(result predictionFunc) engine.Handler {
@@ -114,7 +115,7 @@ func (c Classifier) Handlers() map[string]engine.Handler {
 	if c.quality != nil {
 		trainer.Evaluation = c.quality.Answers
 	}
-	return map[string]engine.Handler{
+	handlers := map[string]engine.Handler{
 		"train":          lists.Train(trainer),
 		"classify":       vectors.Ask(c.Converter.Convert, c.Model.classify),
 		"predict":        predictHandler(predict, probability),
@@ -128,6 +129,10 @@ func (c Classifier) Handlers() map[string]engine.Handler {
 		"get_evaluation": c.quality.answers().Handler(),
 		"clear":          c.clear,
 	}
+	if isAdaptive && a.unlearner == nil {
+		a.limit.guard(handlers)
+	}
+	return handlers
 }
 
 func (c Classifier) train(label []byte, d *datum.Datum, v *fv.Vector, s *scratch, evaluated bool) error {

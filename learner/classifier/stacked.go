@@ -27,6 +27,7 @@ type stackedEngine struct {
 	mixables      []engine.Mixable
 	unlearner     unlearner.Unlearner  // nil for none
 	maxLabels     int                  // of the unlearner
+	limit         labelLimit           // applies without an unlearner
 	probabilities bool                 // whether scores are probabilities
 	quality       *prequential.Answers // nil if evaluation is off
 	handlers      rows.Handlers[[]byte, stacked.Scratch]
@@ -35,14 +36,16 @@ type stackedEngine struct {
 
 func newStacked(cfg *config.Value, evaluate bool, store *waiting.Store, env engine.Env) (engine.Engine, error) {
 	e := &stackedEngine{counts: shared.NewCounts()}
+	e.limit.max = defaultMaxLabels
 	var settings unlearner.Settings
 	var limits *config.Value
 	options, err := stacked.Configure(cfg, env, func(parameter *config.Reader) {
 		e.probabilities, _ = parameter.OptBool("probabilities")
+		e.limit.read(parameter)
 		settings = unlearner.Read(parameter)
 		limits = parameter.OptAny("unlearner_parameter")
 	})
-	if err != nil {
+	if err := cmp.Or(err, e.limit.validate()); err != nil {
 		return nil, err
 	}
 	options.Count = e.counts.Of
@@ -61,6 +64,8 @@ func newStacked(cfg *config.Value, evaluate bool, store *waiting.Store, env engi
 		}
 	}
 	e.model = stacked.New(options)
+	e.limit.count = e.model.Labels
+	e.limit.has = func(label []byte) bool { return e.model.Find(label) >= 0 }
 	if evaluate {
 		e.quality = prequential.NewAnswers(env)
 		e.quality.CountsFrom(e.counts.AppendAll)
@@ -82,7 +87,7 @@ func (e *stackedEngine) Waiting() *waiting.Store { return e.handlers.Pending }
 // Handlers implements engine.Engine.
 func (e *stackedEngine) Handlers() map[string]engine.Handler {
 	h := &e.handlers
-	return map[string]engine.Handler{
+	handlers := map[string]engine.Handler{
 		"train":          h.Train(e.trainer),
 		"classify":       h.Ask(e.classify),
 		"predict":        predictHandler(func(result predictionFunc) engine.Handler { return h.Predict(e.predict, result) }, e.probability),
@@ -96,6 +101,10 @@ func (e *stackedEngine) Handlers() map[string]engine.Handler {
 		"get_evaluation": e.quality.Handler(),
 		"clear":          engine.Do0(e.clear),
 	}
+	if e.unlearner == nil {
+		e.limit.guard(handlers)
+	}
+	return handlers
 }
 
 // hasRoom reports whether the unlearner has room for all of some labels.

@@ -20,7 +20,7 @@ import (
 var adjustableParameters = map[string][]string{
 	"bandit":           {"epsilon", "decreasing_rate", "tau", "gamma", "seed", "memory", "reward_timeout"},
 	"nearest_neighbor": {"strict"},
-	"classifier":       {"regularization_weight", "nearest_neighbor_num", "local_sensitivity", "probabilities"},
+	"classifier":       {"regularization_weight", "nearest_neighbor_num", "local_sensitivity", "probabilities", "max_labels"},
 	"regression":       {"regularization_weight", "sensitivity", "learning_rate", "nearest_neighbor_num", "weight"},
 }
 
