@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"hash/crc32"
 	"io"
 	"os"
@@ -169,4 +170,26 @@ func readFull(r io.Reader, b []byte) error {
 		return &Error{"cannot read input file", err}
 	}
 	return nil
+}
+
+// ErrOtherFile is the error of Unusable for a file that is no model at all.
+var ErrOtherFile = errors.New("is not a model file")
+
+// Unusable returns the error for users about a file that could not be read. It tells a damaged model from other files.
+func Unusable(path string, err error) error {
+	if !beginsLikeModel(path) {
+		return fmt.Errorf("%s %w: %w", path, ErrOtherFile, Detailed(err))
+	}
+	return fmt.Errorf("%s is a damaged model file: %w", path, Detailed(err))
+}
+
+func beginsLikeModel(path string) bool {
+	f, _, err := open(path)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+
+	start := make([]byte, len(magic))
+	return readFull(f, start) == nil && string(start) == magic
 }

@@ -224,7 +224,10 @@ func subjectOf(arg string) (subject, error) {
 	sum := sha256.New()
 	system, err := modelfile.Copy(sum, arg)
 	if err != nil {
-		return subject{}, fmt.Errorf("%s is not a model file: %w. For a configuration, add --config to a TYPE", arg, err)
+		if err = modelfile.Unusable(arg, err); errors.Is(err, modelfile.ErrOtherFile) {
+			err = fmt.Errorf("%w. For a configuration, add --config to a TYPE", err)
+		}
+		return subject{}, err
 	}
 	if _, ok := engines.Lookup(system.Type); !ok {
 		return subject{}, fmt.Errorf("%s is a model of the unknown type %q", arg, system.Type)

@@ -94,8 +94,8 @@ func Open(name string) (*Archive, error) {
 		if errors.As(err, new(*format.LaterError)) {
 			return nil, err
 		}
-		if magic, _ := io.ReadAll(io.NewSectionReader(content, 0, 8)); string(magic) == "jubatus\x00" {
-			return nil, fmt.Errorf("%s is a damaged model file: %w", name, modelfile.Detailed(damaged))
+		if damaged = modelfile.Unusable(name, damaged); !errors.Is(damaged, modelfile.ErrOtherFile) {
+			return nil, damaged
 		}
 		return nil, fmt.Errorf("%s is not a model file, and not a backup, or is damaged: %w", name, err)
 	}

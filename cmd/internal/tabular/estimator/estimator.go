@@ -95,7 +95,7 @@ func ignoresOrder(k *examples.Knowledge) bool { return k.Recommended && k.Kinds 
 func OpenFile(path string) (*Model, error) {
 	system, err := modelfile.Describe(path)
 	if err != nil {
-		return nil, fmt.Errorf("%s is not a model file: %w", path, err)
+		return nil, modelfile.Unusable(path, err)
 	}
 	if !slices.Contains(Types, system.Type) {
 		return nil, fmt.Errorf("%s is a model of type %q; files are for the types %s", path, system.Type, strings.Join(Types, ", "))
