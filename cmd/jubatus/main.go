@@ -12,6 +12,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/command"
+	"github.com/jubatus/jubatus-go/cmd/internal/programs"
 	"github.com/jubatus/jubatus-go/coord/member"
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/shell"
@@ -19,6 +20,8 @@ import (
 )
 
 func main() {
+	programs.LimitMemory()
+
 	// member.Main returns at once, unless this process was started to run an etcd member.
 	member.Main()
 	os.Exit(run(os.Args, os.Stdout, os.Stderr))

@@ -94,20 +94,29 @@ func limitsWithin(size int64) []string {
 	return []string{"--memory", strconv.FormatInt(limit, 10), "--max_model", strconv.FormatInt(max(defaultMaxModel(limit, size, true), minSize), 10)}
 }
 
-// setMemory sets the limit that the Go runtime tries to keep, and returns it in bytes.
-// It returns 0 if there is none.
+// LimitMemory makes the Go runtime try to stay within 90 % of the container's or the machine's memory, unless it has a limit
+// already, as from GOMEMLIMIT. It returns the limit in bytes, or 0 if there is none.
+func LimitMemory() int64 {
+	if limit := debug.SetMemoryLimit(-1); limit != math.MaxInt64 {
+		return limit
+	}
+
+	limit := int64(procinfo.MemoryLimit() / 10 * 9)
+	if limit > 0 {
+		debug.SetMemoryLimit(limit)
+	}
+	return limit
+}
+
+// setMemory is LimitMemory for a program with the option --memory.
 func (s *Settings) setMemory() (int64, error) {
-	limit := debug.SetMemoryLimit(-1) // GOMEMLIMIT
-	switch {
-	case s.Memory != "":
-		var err error
-		if limit, err = parseSize(s.Memory); err != nil {
-			return 0, fmt.Errorf("memory %w", err)
-		}
-	case limit == math.MaxInt64:
-		if limit = int64(procinfo.MemoryLimit() / 10 * 9); limit == 0 {
-			return 0, nil
-		}
+	if s.Memory == "" {
+		return LimitMemory(), nil
+	}
+
+	limit, err := parseSize(s.Memory)
+	if err != nil {
+		return 0, fmt.Errorf("memory %w", err)
 	}
 	debug.SetMemoryLimit(limit)
 	return limit, nil

@@ -401,6 +401,7 @@ func (r *run) learn(ctx context.Context, existing *estimator.Model) (*report.Rep
 	input.Names, input.Learned = append(r.known.Names(), r.Label), r.known.Learned()
 	input.Keys, input.OnNA = r.keysInUse(), r.withNA.add
 	input.Learns = r.known.Kinds // a model of edition 1 cannot tell predict which features are numbers
+	first.Beside = r.test != "" && !strings.HasSuffix(r.test, "%")
 	if r.addr != "" && !strings.HasSuffix(r.test, "%") {
 		first.Pause = time.Second
 	}

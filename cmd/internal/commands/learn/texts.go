@@ -43,5 +43,5 @@ func (r *run) openTestFile(input dataset.Options) (*table.Table, error) {
 		}
 		return nil
 	}
-	return table.OpenAccepted(r.reading, []string{r.test}, r.in, input, table.Ahead{Bytes: table.Memory}, progress.Bars(r.diag), accept)
+	return table.OpenAccepted(r.reading, []string{r.test}, r.in, input, table.Ahead{Bytes: table.Memory, Beside: true}, progress.Bars(r.diag), accept)
 }

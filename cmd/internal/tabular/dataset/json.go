@@ -19,7 +19,7 @@ import (
 )
 
 // object is what a row is: the same as a datum in an HTTP request.
-var object = &service.Field{Name: "row", Type: &service.Type{Kind: service.Datum}}
+var object = &service.Field{Name: "row", Type: &service.Type{Kind: service.Datum, Name: "an object"}}
 
 // objects reads JSON objects, one after the other or in arrays. Nested values have the names that
 // they have in a datum, such as user/age.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/charset"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 )
 
 // Table is a file with rows. The first ones have been read, and the others are read when they are needed.
@@ -35,12 +36,14 @@ type Table struct {
 	Stopped error
 }
 
-// Memory is how many bytes the rows that learn reads ahead may have, except for single large ones.
+// Memory is how many bytes the rows that learn reads ahead may have, except for single large ones. A small container
+// allows fewer.
 const Memory = 256 << 20
 
 // Ahead limits the rows that are read at first.
 type Ahead struct {
 	Bytes  int
+	Beside bool          // whether another table will be in memory at the same time
 	Pause  time.Duration // how long to wait for a pipe after its first row; 0 for no limit
 	Fields bool          // whether rows keep their Fields
 	// Sampled is whether a sample of the rows will be examined. Otherwise each value counts as 32 more
@@ -169,6 +172,7 @@ func (t *Table) readFirst(err error, first Ahead, progress Progress) error {
 }
 
 func (t *Table) load(first Ahead, step func(rows int)) error {
+	first.Bytes = first.within(rowdata.Room())
 	var end time.Time
 	p := packer{reader: t.Reader}
 	for used := 0; used < first.Bytes && !t.Paused; {
@@ -227,6 +231,14 @@ func (t *Table) furtherRows(used, limit int) int {
 	}
 	expected := min(t.Estimate(), int(float64(rows)*float64(limit)/float64(used)))
 	return max(expected+expected/10-rows, rows/4)
+}
+
+// within returns how many bytes the rows may have if all tables together have some room.
+func (a Ahead) within(room int) int {
+	if a.Beside {
+		room /= 2
+	}
+	return min(a.Bytes, room)
 }
 
 // cost returns how many of the bytes a row takes.

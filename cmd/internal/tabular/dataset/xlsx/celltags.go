@@ -148,7 +148,7 @@ func readStrings(d *xml.Decoder) (all []string, err error) {
 		} else if err != nil {
 			return nil, fmt.Errorf("the file is damaged: its strings: %w", err)
 		} else if len(all) > maxCells {
-			return nil, errWorkbook
+			return nil, errSheet
 		}
 	}
 }

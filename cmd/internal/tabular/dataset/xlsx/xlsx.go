@@ -20,7 +20,7 @@ import (
 // Read returns the sheet with a name. If that is empty, it returns the first visible sheet that has rows. source is the file,
 // and content is what it has after decompression. A damaged file can cause a panic, which rowdata.RecoverAs handles.
 func Read(source, content io.Reader, wanted string, notes *rowdata.Notes) (*Sheet, error) {
-	archive, err := readWorkbook(source, content)
+	archive, err := readWorkbook(source, content, min(maxWorkbook, rowdata.Room()))
 	if err != nil {
 		return nil, err
 	}
