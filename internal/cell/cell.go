@@ -47,6 +47,10 @@ func KindNamed(name string) (Kind, bool) {
 // MaxColumns is the number of columns that a model records, and that a configuration can declare.
 const MaxColumns = 1 << 15
 
+// MaxValues is the number of values that a datum may have from edition 2 on. A vector or a set counts as one. It bounds the
+// memory of a row, whose values are much larger than on the wire.
+const MaxValues = 1 << 17
+
 // Missing reports whether a text without surrounding blanks stands for a missing value.
 func Missing[T string | []byte](text T) bool {
 	switch len(text) {

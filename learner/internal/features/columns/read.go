@@ -34,10 +34,7 @@ func (t *Table) columnAt(key []byte, row int32, d declaration) column {
 	return c
 }
 
-// maxCells bounds the memory of a row, whose cells are much larger than the values on the wire.
-const maxCells = 1 << 17
-
-var errTooMany = fmt.Errorf("a datum has more than %d values, not counting the elements of vectors", maxCells)
+var errTooMany = fmt.Errorf("a datum has more than %d values, not counting the elements of vectors", cell.MaxValues)
 
 // Read fills a row with the values of a datum, and changes nothing. It fails if there are too
 // many, if a vector does not fit its column, or with a *finite.Error if a number is not finite.
@@ -54,7 +51,7 @@ func (t *Table) Read(d *datum.Datum, r *Row) error {
 			s.row = t.find(s.key(d)[:s.base])
 		}
 	}
-	r.epoch, r.layout.plain = epoch, t.literal && t.Unscaled && len(slots) <= maxCells && t.isPlain(slots)
+	r.epoch, r.layout.plain = epoch, t.literal && t.Unscaled && len(slots) <= cell.MaxValues && t.isPlain(slots)
 	for i := 0; i < len(slots); i += int(slots[i].values) {
 		s := &slots[i]
 		if !s.alone || !t.readUsual(s, d, r) {
@@ -62,7 +59,7 @@ func (t *Table) Read(d *datum.Datum, r *Row) error {
 				return err
 			}
 		}
-		if len(r.Cells) > maxCells {
+		if len(r.Cells) > cell.MaxValues {
 			return errTooMany
 		}
 	}
@@ -180,7 +177,7 @@ func (t *Table) readColumn(c column, r *Row) error {
 		default:
 			t.readValue(&c, v, r)
 		}
-		if len(r.Cells) > maxCells {
+		if len(r.Cells) > cell.MaxValues {
 			return errTooMany
 		}
 	}

@@ -7,13 +7,14 @@ import (
 	"math"
 	"strconv"
 
+	"github.com/jubatus/jubatus-go/internal/cell"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
 // Limits of a datum, whose values take much more memory in a row than on the wire.
 const (
-	maxCells = 1 << 17
+	maxCells = cell.MaxValues
 	maxSize  = 1 << 20 // values, elements of vectors, and words
 )
 
