@@ -85,7 +85,7 @@ func (c *Converter) leaks() (all []string) {
 	for i, column := range c.Columns {
 		if leaking[i] && len(all) < display.MaxWarnings {
 			all = append(all, fmt.Sprintf("the column %q gives the label away: it alone determines %s in nearly all rows. If it is not known before the label, add --ignore %s",
-				display.Cut(column.Name, 40), display.Cut(c.Columns[c.Label].Name, 40), shell.Quote(display.Cut(column.Name, 200))))
+				display.Cut(column.Name, 40), display.Cut(c.Columns[c.Label].Name, 40), shell.Quote(display.Cut(column.Name, longestName))))
 		}
 	}
 	return all

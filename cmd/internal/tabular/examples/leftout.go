@@ -78,7 +78,7 @@ func (c *Column) whyUnused() string {
 	case c.forced:
 		return fmt.Sprintf("%q is ignored", name)
 	case c.Why == rowNumber || c.Why == identifier:
-		return fmt.Sprintf("%q looks like %ss (--number %s uses it)", name, c.Why, shell.Quote(display.Cut(c.Name, 200)))
+		return fmt.Sprintf("%q looks like %ss (--number %s uses it)", name, c.Why, shell.Quote(display.Cut(c.Name, longestName)))
 	default:
 		return fmt.Sprintf("%q is %s", name, c.Why)
 	}
@@ -93,7 +93,7 @@ func (c *Converter) missedCounters() (all []string) {
 	for i := range c.stats {
 		if name := c.Columns[i].Name; c.isCounter(i) && len(all) < display.MaxWarnings {
 			all = append(all, fmt.Sprintf("the column %q is left out as a row number, but %s depends on it. If it is an input, such as a day or a year, add --number %s",
-				display.Cut(name, 40), display.Cut(c.Columns[c.Label].Name, 40), shell.Quote(display.Cut(name, 200))))
+				display.Cut(name, 40), display.Cut(c.Columns[c.Label].Name, 40), shell.Quote(display.Cut(name, longestName))))
 		}
 	}
 	if len(all) == 0 || !c.labelFollowsOrder() {

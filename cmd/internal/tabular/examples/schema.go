@@ -243,6 +243,9 @@ func (s *schema) find(t *table.Table, name string) (int, error) {
 	if i, ok := similar(name, t.Names()); ok {
 		return i, nil
 	}
+	if i, ok := printedAs(name, t.Names()); ok {
+		return i, nil
+	}
 	text := fmt.Sprintf("there is no column %q", name)
 	if slices.Contains(t.Names(), name+"[0]") {
 		return 0, fmt.Errorf("%q is an array, whose elements are the columns %s[0] and so on. A row has only one label", name, name)
@@ -259,9 +262,24 @@ func (s *schema) find(t *table.Table, name string) (int, error) {
 // similar returns the index of the only name that differs from one at most in case and Unicode form.
 func similar(name string, names []string) (int, bool) {
 	name = fold(name)
-	same := func(other string) bool { return fold(other) == name }
-	i := slices.IndexFunc(names, same)
-	return i, i >= 0 && !slices.ContainsFunc(names[i+1:], same)
+	return only(names, func(other string) bool { return fold(other) == name })
+}
+
+// longestName is the length to which a name is cut where a message advises an option.
+const longestName = 200
+
+// printedAs returns the index of the only name that a text stands for: as messages print it, or with other white space.
+func printedAs(text string, names []string) (int, bool) {
+	words := strings.Fields(fold(text))
+	return only(names, func(name string) bool {
+		return display.Cut(name, longestName) == text || slices.Equal(strings.Fields(fold(name)), words)
+	})
+}
+
+// only returns the index of the name that matches, unless none or several do.
+func only(names []string, matches func(string) bool) (int, bool) {
+	i := slices.IndexFunc(names, matches)
+	return i, i >= 0 && !slices.ContainsFunc(names[i+1:], matches)
 }
 
 // onlyText returns the column with texts, if there is only one. In a table without

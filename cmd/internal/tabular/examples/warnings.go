@@ -69,7 +69,7 @@ func (s *schema) storedAsStrings() (all []string) {
 		numbers := c.Use == AsNumber && !c.forced || i == s.Label && s.Type == "regression" && s.Reason != ""
 		if numbers && (s.stats[i].isStrings() || s.stats[i].categorical) && len(all) < display.MaxWarnings {
 			all = append(all, fmt.Sprintf("the column %q is stored as strings or categories, but read as numbers. If these are codes, add --text %s",
-				display.Cut(c.Name, 40), shell.Quote(display.Cut(c.Name, 200))))
+				display.Cut(c.Name, 40), shell.Quote(display.Cut(c.Name, longestName))))
 		}
 	}
 	return all
