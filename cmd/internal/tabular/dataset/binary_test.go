@@ -81,7 +81,7 @@ price=-2 day=2024-05-02T10:30:00 zip=99999 paid=FALSE
 id=0 price:0 day=1970-01-01 at=2024-05-01T10:30:00Z paid=false
 `},
 		{columns(t)[:100], dataset.Options{}, "not a Parquet file"},
-		{workbook(t)[:100], dataset.Options{}, "the file is no workbook of Excel"},
+		{workbook(t)[:100], dataset.Options{}, "the workbook or archive is truncated"},
 	} {
 		got, err := datasettest.Render(bytes.NewReader(test.content), test.options)
 		if err != nil && strings.HasPrefix(err.Error(), test.want) {
