@@ -14,24 +14,29 @@ import (
 )
 
 const (
-	maxBody   = 32 << 20 // of one request
-	minBuffer = 4 << 10  // does not count against the budget
+	maxBody   = 32 << 20               // of one request
+	maxParams = rpc.MaxRequest - 1<<17 // leaves room for the method, and for what is converted after the last reservation
+	minBuffer = 4 << 10                // does not count against the budget
 )
 
 var errLarge = &callError{status: http.StatusRequestEntityTooLarge, Code: "too_large",
 	Message: fmt.Sprintf("a request may have %d MiB; send more as lines, with Content-Type: application/x-ndjson", maxBody>>20)}
 
+var errExpanded = fmt.Errorf("%w: its values and their keys may have %s, which is about three million numbers; send fewer rows in a call",
+	rpc.ErrTooLarge, budget.Size(rpc.MaxRequest))
+
 // body reads a request's body, within limits of size and time. Memory is
 // allocated for what arrives, not for the size that a client declares.
 type body struct {
 	*input
-	content io.Reader // input, decompressed
-	length  int64     // that the client declares; -1: none
-	ctx     context.Context
-	reading atomic.Bool
-	text    []byte
-	buffer  buffer // of text, and later of what is made of it
-	refused bool   // before it had arrived completely
+	content   io.Reader // input, decompressed
+	length    int64     // that the client declares; -1: none
+	ctx       context.Context
+	reading   atomic.Bool
+	text      []byte
+	buffer    buffer // of text, and later of what is made of it
+	converted int    // about how many bytes have been made of text
+	refused   bool   // before it had arrived completely
 
 	memory *budget.Account // has text, and later what is made of it
 	held   int             // of memory
@@ -107,8 +112,12 @@ func (b *body) replace(by buffer) {
 	b.buffer = by
 }
 
-// reserve acquires n more bytes for what is made of the text.
+// reserve acquires n more bytes for what is made of the text, which has grown by half as many.
 func (b *body) reserve(n int) error {
+	if b.converted += n / 2; b.converted > maxParams {
+		return errExpanded
+	}
+
 	err := b.memory.Acquire(b.ctx, n)
 	if err == nil {
 		b.held += n

@@ -20,8 +20,8 @@ func AppendArgs(out []byte, m *service.Method, body []byte) ([]byte, error) {
 }
 
 // AppendArgsWithin is like AppendArgs for a server, which also accepts integers for strings. As large
-// arguments grow, it calls reserve with the number of further bytes that it needs, unless that is nil, and
-// fails with its error. With reserve, it also fails as soon as they exceed the size of a request.
+// arguments grow, it calls reserve with twice the number of their further bytes, unless that is nil, and
+// fails with its error.
 func AppendArgsWithin(out []byte, m *service.Method, body []byte, reserve func(n int) error) ([]byte, error) {
 	return appendArgs(out, m, body, settings{reserve: reserve, integers: true})
 }

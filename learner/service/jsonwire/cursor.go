@@ -12,7 +12,6 @@ import (
 	"github.com/jubatus/jubatus-go/internal/budget"
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/datum"
-	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -52,24 +51,16 @@ func (c *cursor) account() error {
 		return nil
 	}
 
-	err := errExpanded
-	if c.reserved+more <= maxArgs {
-		err = c.reserve(2 * more)
-	}
+	err := c.reserve(2 * more)
 	if errors.Is(err, outcome.TooLarge) {
-		return fmt.Errorf("%w. The first %s of this JSON would fit", err, budget.Size(int64(c.pos-c.pos/8)))
+		withMargin := c.pos - c.pos/8
+		return fmt.Errorf("%w. The first %s of this JSON would fit", err, budget.Size(int64(withMargin)))
 	}
 	if err == nil {
 		c.reserved += more
 	}
 	return err
 }
-
-// maxArgs leaves room in a request for its method, and for what is added after the last reservation.
-const maxArgs = rpc.MaxRequest - 2*reserveStep
-
-var errExpanded = fmt.Errorf("%w: its values and their keys may have %s, which is about three million numbers; send fewer rows in a call",
-	outcome.TooLarge, budget.Size(rpc.MaxRequest))
 
 // newCursor returns a cursor at the start of a JSON value, which may only be
 // followed by white space.
