@@ -5,6 +5,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 )
 
 func TestAWrappedHeaderCanBeNamed(t *testing.T) {
@@ -43,5 +45,23 @@ func TestUnreadableFilesAreToldTheCause(t *testing.T) {
 		if code, _, stderr := executeAny("", strings.Fields(args)...); code != 1 || !strings.Contains(stderr, want) {
 			t.Errorf("%s: code %d, %s; want %s", args, code, stderr, want)
 		}
+	}
+}
+
+func TestWhatMustBeInMemoryIsRefusedBeyondIt(t *testing.T) {
+	defer func(room func() int) { rowdata.Room = room }(rowdata.Room)
+	rowdata.Room = func() int { return 40_000 }
+	folder(t, map[string]string{"t.csv": repeat("id,item,at", 1000, func(i int) string { return fmt.Sprint(i, ",i", i%7, ",", 1_700_000_000+i) })})
+	for args, want := range map[string]string{
+		"--user id --item item --time at":                   "has room for 500",
+		"--outcomes t.csv --on id --label y --otherwise no": "has room for 800",
+	} {
+		if code, _, stderr := execute("", strings.Fields("t.csv "+args)...); code != 1 || !strings.Contains(stderr, want) {
+			t.Errorf("%s: code %d, %s; want %s", args, code, stderr, want)
+		}
+	}
+
+	if code, _, stderr := execute("", strings.Fields("t.csv --user id --item item")...); code != 0 {
+		t.Errorf("ratings that are in order: %s", stderr)
 	}
 }

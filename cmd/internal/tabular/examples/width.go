@@ -14,7 +14,7 @@ import (
 func maxWidth(room int, newModel bool) int {
 	perColumn := 1500 // bytes
 	if newModel {
-		perColumn = 3500
+		perColumn = 4200
 	}
 	return min(room/perColumn, cell.MaxValues)
 }

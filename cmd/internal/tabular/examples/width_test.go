@@ -32,7 +32,7 @@ func TestATableWithTooManyColumnsIsRefused(t *testing.T) {
 	text := header.String() + "y\n" + strings.Repeat("1,", width) + "a\n" + strings.Repeat("2,", width) + "b\n"
 
 	rows := read(t, text)
-	for room, want := range map[int]string{1 << 30: "a model takes 131,072", 35_000_000: "this container or computer has memory for 10,000"} {
+	for room, want := range map[int]string{1 << 30: "a model takes 131,072", 42_000_000: "this container or computer has memory for 10,000"} {
 		rowdata.Room = func() int { return room }
 		_, err := ForTraining(rows, &Knowledge{Kinds: true}, Choices{Label: "y"})
 		if !strings.Contains(fmt.Sprint(err), "line 2: the row has values in 131,083 columns, but "+want) {

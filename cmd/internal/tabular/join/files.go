@@ -9,6 +9,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
 	"github.com/jubatus/jubatus-go/internal/cell"
 )
@@ -29,6 +30,9 @@ type Files struct {
 	warnings []string
 }
 
+// bytesPerOutcome is the memory for one in a store and its timeline.
+const bytesPerOutcome = 50
+
 // ReadFile reads the file with the outcomes. input is how to read the file with the events.
 func ReadFile(ctx context.Context, o Options, input dataset.Options) (*Files, error) {
 	t, err := table.Open(ctx, o.Outcomes, nil, o.outcomesInput(input), table.Ahead{Bytes: 1}, nil)
@@ -45,9 +49,14 @@ func ReadFile(ctx context.Context, o Options, input dataset.Options) (*Files, er
 		return nil, fmt.Errorf("%s: --within needs the times of the outcomes. Name their column with --time, or remove --within. %s", t.Name, columns(t.Reader))
 	}
 
+	most := rowdata.Room() / bytesPerOutcome
 	for row, err := range t.All {
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", t.Name, err)
+		}
+		if f.outcomes.size == most {
+			return nil, fmt.Errorf("%s: all outcomes must be in memory, but this container or computer has room for %s. "+
+				"Give it more memory, or learn one period after the other with --from", t.Name, display.Count(most))
 		}
 		if err := f.add(t.Reader, row); err != nil {
 			return nil, fmt.Errorf("%s: %s: %w. %s", t.Name, t.Where(row.Line), err, columns(t.Reader))
