@@ -229,7 +229,7 @@ func TestKeysAreBounded(t *testing.T) {
 
 func TestValuesAreBounded(t *testing.T) {
 	var separate, vector datum.Datum
-	for i := range maxCells + 1 {
+	for i := range cell.MaxValues + 1 {
 		separate.AddNum(fmt.Sprint("k", i), 1)
 		vector.AddNum(fmt.Sprintf("v[%d]", i), 1)
 	}
