@@ -31,7 +31,7 @@ func Command(usage func(name string) string) *cli.Command {
 			if !ok {
 				return fmt.Errorf("the shell is bash, zsh or fish, not %q", args[0])
 			}
-			_, err := io.WriteString(c.App.Writer, write(collect(c.App.Commands, usage)))
+			_, err := io.WriteString(c.App.Writer, write(collect(c.App.VisibleCommands(), usage)))
 			return err
 		},
 	})
