@@ -5,9 +5,12 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"sync"
 	"unicode/utf8"
 
+	"github.com/jubatus/jubatus-go/internal/budget"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -47,7 +50,12 @@ func (c *cursor) account() error {
 	if more < reserveStep || c.reserve == nil {
 		return nil
 	}
+
 	err := c.reserve(2 * more)
+	if errors.Is(err, outcome.TooLarge) {
+		withMargin := c.pos - c.pos/8
+		return fmt.Errorf("%w. The first %s of this JSON would fit", err, budget.Size(int64(withMargin)))
+	}
 	if err == nil {
 		c.reserved += more
 	}
@@ -116,7 +124,7 @@ func (c *cursor) next() byte {
 // enter moves past the beginning of a container.
 func (c *cursor) enter() error {
 	if c.depth++; c.depth > mpack.MaxDepth {
-		return c.fail("there are too many containers within each other")
+		return c.fail(fmt.Sprintf("there are too many containers within each other: at most %d arrays and objects", mpack.MaxDepth))
 	}
 	c.pos++
 	return nil

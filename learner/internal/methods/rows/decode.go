@@ -7,13 +7,14 @@ import (
 	"math"
 	"strconv"
 
+	"github.com/jubatus/jubatus-go/internal/cell"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
 // Limits of a datum, whose values take much more memory in a row than on the wire.
 const (
-	maxCells = 1 << 17
+	maxCells = cell.MaxValues
 	maxSize  = 1 << 20 // values, elements of vectors, and words
 )
 
@@ -91,6 +92,7 @@ func (r *Row) print() (h uint64) {
 	for i := range r.Numbers {
 		h = 31*h + math.Float64bits(r.Numbers[i].X)
 	}
+	h -= r.printOfDates()
 	for i := range r.Categories {
 		h += r.Categories[i].Hash
 	}
@@ -99,6 +101,27 @@ func (r *Row) print() (h uint64) {
 	}
 	for i := range r.Elements {
 		h = 31*h + math.Float64bits(r.Elements[i].Value)
+	}
+	return h
+}
+
+// printOfDates returns the part of print for the dates that are also strings. The print decides the order in which a call is
+// learned, which must not depend on how a time is written.
+func (r *Row) printOfDates() (h uint64) {
+	for _, key := range r.dates {
+		for _, c := range r.Categories {
+			if c.Key == key {
+				h += c.Hash
+			}
+		}
+		for _, c := range r.Cells {
+			if c.Key != key {
+				continue
+			}
+			for _, w := range r.Words[c.From:c.To] {
+				h += w.Hash
+			}
+		}
 	}
 	return h
 }
