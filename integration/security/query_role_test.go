@@ -41,6 +41,9 @@ func TestQueryRoleGetsNoRows(t *testing.T) {
 			continue
 		}
 		server := learnMarkedRows(t, s, table.Type)
+		if table.Type == "regression" { // a MIX between the two predictions below would change the answer
+			(&harness.Server{Addr: server}).Mix(t)
+		}
 
 		for _, addr := range []string{s.Gateway, server} {
 			// The reader comes first, so that caches have its answers.
