@@ -41,7 +41,8 @@ var multipliers = []string{"k", "K", "M", "万", "億"}
 // isMultiplied reports whether the unit of some numbers is a multiplier that sets them apart from others.
 func isMultiplied(unit string, own sizes, otherUnit string, other sizes) bool {
 	alike := max(own.high, other.high) < 2*min(own.low, other.low) // as temperatures in kelvins are
-	return slices.Contains(multipliers, unit) && (otherUnit == "" || slices.Contains(multipliers, otherUnit)) && !alike
+	sameQuantity := otherUnit == "" || slices.Contains(multipliers, otherUnit)
+	return slices.Contains(multipliers, unit) && sameQuantity && !alike
 }
 
 // otherScale returns a value that is not on the scale of the column's unit, although it has no unit or only a multiplier, or "".
