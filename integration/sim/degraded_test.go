@@ -11,6 +11,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
+	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
 	"github.com/jubatus/jubatus-go/internal/wire/standing"
 )
@@ -305,6 +306,44 @@ func TestEdgesOutlastAWithdrawal(t *testing.T) {
 				s.wantWithdrawn("c")
 				for _, l := range acknowledged {
 					if _, err := s.at(s.gateways["a"]).get("get_edge", l.node, l.edge); err != nil {
+						s.t.Errorf("the edge %v is missing: %v", l.edge, err)
+					}
+				}
+			})
+		})
+	}
+}
+
+// In edition 1, an edge reaches the other of two machines even if its second owner cannot take it.
+func TestEdgesReachTheOtherMachine(t *testing.T) {
+	for name, test := range map[string]struct{ ownerIsDown bool }{"an owner is down": {true}, "an owner lacks the node": {false}} {
+		t.Run(name, func(t *testing.T) {
+			withGateways(t, 0, "graph", "aabb", func(s site) {
+				must := func(result goldentest.Value, err error) goldentest.Value {
+					if err != nil {
+						s.t.Fatal(err)
+					}
+					return result
+				}
+				survivors := s.machines[2:]
+				if test.ownerIsDown {
+					s.kill(survivors[0])
+					survivors = survivors[1:]
+				}
+
+				var loops []loop
+				for id := range 20 {
+					node := fmt.Sprint(1000 + id)
+					for _, m := range s.machines[:2] {
+						must(s.at(m.addr()).get("create_node_here", node))
+					}
+					edge := must(s.at(s.gateways["a"]).get("create_edge", node, []any{map[string]string{}, node, node}))
+					loops = append(loops, loop{node, edge})
+				}
+
+				s.killHost("a")
+				for _, l := range loops {
+					if _, err := s.at(survivors[0].addr()).get("get_edge", l.node, l.edge); err != nil {
 						s.t.Errorf("the edge %v is missing: %v", l.edge, err)
 					}
 				}

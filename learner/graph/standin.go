@@ -14,10 +14,10 @@ import (
 
 // copyToStandIn gives a node with its edges to a server on a third machine, after the second of its owners has failed.
 // The fault may be on this machine, whose servers then withdraw with the only copy. So it is an error if there are
-// such servers, and none can be reached either.
-func (g *Graph) copyToStandIn(c *engine.Call, key []byte, id uint64, owners []engine.Peer, cause error) error {
+// such servers, and none can be reached either. Without a third machine, another server on the failed owner's may take it.
+func (g *Graph) copyToStandIn(c *engine.Call, key []byte, id uint64, owners []engine.Peer, failed engine.Peer, cause error) error {
 	holds := slices.ContainsFunc(owners, func(o engine.Peer) bool { return o.Self })
-	if !holds || !unreachable(cause) || owning.Recorded(g.peers) == nil {
+	if !holds || owning.Recorded(g.peers) == nil {
 		return nil
 	}
 	all, err := g.peers.Owners(c.Context, key, math.MaxInt)
@@ -29,23 +29,49 @@ func (g *Graph) copyToStandIn(c *engine.Call, key []byte, id uint64, owners []en
 	node, _ := g.copyFirst([]uint64{id})
 	c.Unlock()
 
-	var failure error
-	for _, standIn := range all {
-		sharesMachine := func(o engine.Peer) bool { return owning.Machine(g.peers, o) == owning.Machine(g.peers, standIn) }
-		if slices.ContainsFunc(owners, sharesMachine) {
-			continue
-		}
-
+	put := func(standIn engine.Peer) error {
 		ctx, cancel := context.WithTimeout(c.Context, askTimeout)
+		defer cancel()
 		_, err := g.peers.Call(ctx, standIn, "put_nodes_here", node, noNumbers, noNumbers)
-		cancel()
+		return err
+	}
+
+	// An owner that has answered lacks the node if it has only just become its owner.
+	if !unreachable(cause) && put(failed) == nil {
+		return nil
+	}
+
+	var failure error
+	elsewhere, besideFailed := g.standIns(all, owners)
+	for _, standIn := range elsewhere {
+		err := put(standIn)
 		if !unreachable(err) {
 			return nil
 		}
 		// The cause is not wrapped, because it may say that the call had no effect.
 		failure = fmt.Errorf("%w: %s: %v", errUnconfirmed, standIn.Addr, err)
 	}
+
+	// That whole machine may be down, so one attempt is enough, and its failure is no error.
+	if len(elsewhere) == 0 && len(besideFailed) > 0 {
+		_ = put(besideFailed[0])
+	}
 	return failure
+}
+
+// standIns returns the servers on machines without an owner, and those that share the machine of another owner than this server.
+func (g *Graph) standIns(all, owners []engine.Peer) (elsewhere, besideFailed []engine.Peer) {
+	for _, server := range all {
+		machine := owning.Machine(g.peers, server)
+		i := slices.IndexFunc(owners, func(o engine.Peer) bool { return owning.Machine(g.peers, o) == machine })
+		switch {
+		case i < 0:
+			elsewhere = append(elsewhere, server)
+		case !owners[i].Self && !slices.Contains(owners, server):
+			besideFailed = append(besideFailed, server)
+		}
+	}
+	return elsewhere, besideFailed
 }
 
 // unreachable reports whether a call has ended without an answer.
