@@ -142,14 +142,13 @@ func (r *configTool) writeConfig(ctx context.Context, c coord.Coordinator) error
 		text = []byte(newmodel.Config(*r.typ, string(text), string(stored)))
 	}
 
-	// Only a change needs the lock. After the service has lost a configuration, its servers may still run, and may have
-	// stored it again already.
-	stored, err := coord.AddConfig(ctx, c, *r.typ, *r.name, text)
-	if err == nil && !bytes.Equal(stored, text) {
-		err = coord.WriteConfig(ctx, c, *r.typ, *r.name, text)
-	}
-	if err != nil {
-		return err
+	if refusal := coord.WriteConfig(ctx, c, *r.typ, *r.name, text); refusal != nil {
+		// Running servers only forbid a change. After the service has lost their configuration, it is missing, or they have
+		// stored it again already.
+		stored, err := coord.AddConfig(ctx, c, *r.typ, *r.name, text)
+		if err != nil || !bytes.Equal(stored, text) {
+			return refusal
+		}
 	}
 	r.log.Info("set config to zookeeper: " + coord.ConfigPath(*r.typ, *r.name))
 	return nil
