@@ -137,6 +137,9 @@ func (s *schedule) compare() {
 		}
 	}
 
+	if s.lost {
+		time.Sleep(coordtest.FakeTimeout) // a lost master keeps the lock of MIX until its session ends
+	}
 	counts, servers := s.agreement()
 
 	// Only a MIX brings the copies of a lost server's updates, and the remaining servers can agree while MIX pauses.
