@@ -185,6 +185,9 @@ func TestTieredStorageGetsTime(t *testing.T) {
 			s.answerFetches(func(request *kmsg.FetchRequest, response *kmsg.FetchResponseTopicPartition) bool {
 				response.ErrorCode = code
 				response.HighWatermark, response.LastStableOffset = 3, 3
+				if request.MaxWaitMillis == 0 {
+					t.Error("a fetch without time can break the broker's reader of tiered storage")
+				}
 				return request.MaxWaitMillis < 2000
 			})
 			if got := readAll(t, s.topic, ""); !slices.Equal(got, []int{0, 1, 2}) {
