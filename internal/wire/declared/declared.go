@@ -21,6 +21,7 @@ type Column struct {
 	Guessed bool
 	NGrams  bool // a text also has pairs of words and sequences of characters as features
 	Sparse  bool // a number that a datum lacks is 0, as in LIBSVM text
+	History bool // a category is an id, such as a card's, whose earlier examples give further features
 }
 
 // maxMarks is the number of marks for missing values that a column may have.
@@ -43,6 +44,7 @@ func Read(key string, v *config.Value) (Column, error) {
 		c.Guessed, _ = o.OptBool("guessed")
 		c.NGrams, _ = o.OptBool("ngrams")
 		c.Sparse, _ = o.OptBool("sparse")
+		c.History, _ = o.OptBool("history")
 		if err := o.Err(); err != nil {
 			return c, err
 		}
@@ -70,6 +72,11 @@ func Read(key string, v *config.Value) (Column, error) {
 	if c.Sparse && c.Kind != cell.Number {
 		return invalid(`the column %.100q cannot be "sparse": only columns of the kind "number" can`)
 	}
+	if c.History && c.Kind != cell.Category {
+		return invalid(`the column %.100q cannot have a "history": only columns of the kind "category" have one`)
+	}
+	// The user may have added the option to a guess. Ids are categories whatever they look like, and no other guess may replace them.
+	c.Guessed = c.Guessed && !c.History
 	if c.Target && c.Kind != cell.Ignored {
 		return invalid(`the column %.100q is the target, so its kind must be "ignored"`)
 	}
@@ -153,6 +160,9 @@ func (c Column) String() string {
 	}
 	if c.NGrams {
 		more += `, "ngrams": true`
+	}
+	if c.History {
+		more += `, "history": true`
 	}
 	if c.Sparse {
 		more += `, "sparse": true`

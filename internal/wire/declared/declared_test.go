@@ -12,6 +12,8 @@ func TestReadAndWrite(t *testing.T) {
 		`"a<b": "text"`: "",
 		`"a": {"kind": "text", "ngrams": true, "guessed": true}`:                                   "",
 		`"a": {"kind": "category", "ngrams": true}`:                                                `cannot have "ngrams"`,
+		`"card": {"kind": "category", "history": true}`:                                            "",
+		`"card": {"kind": "number", "history": true}`:                                              `cannot have a "history"`,
 		`"price": {"kind": "number", "notation": "1.234,5", "unit": "€", "missing": ["-999","x"]}`: "",
 		`"region": {"kind": "category", "missing": []}`:                                            "",
 		`"y": {"kind": "ignored", "target": true}`:                                                 "",

@@ -51,8 +51,8 @@ func Split(cfg *config.Value) (Declared, *config.Value, error) {
 			return nil, nil, config.Invalid(fmt.Sprintf(`the column %.100q is "guessed" or a weight, which needs a classifier or regression `+
 				`with "edition": 3, the method "adaptive" and the converter "auto"`, c.Key))
 		}
-		if c.NGrams {
-			return nil, nil, config.Invalid(fmt.Sprintf(`the column %.100q has "ngrams", which need a classifier or regression `+
+		if c.NGrams || c.History {
+			return nil, nil, config.Invalid(fmt.Sprintf(`the column %.100q has "ngrams" or "history", which need a classifier or regression `+
 				`with "edition": 3, the method "adaptive" and the converter "auto"`, c.Key))
 		}
 		d := declaration{kind: c.Kind, target: c.Target, sparse: c.Sparse}
