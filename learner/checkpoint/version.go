@@ -19,15 +19,14 @@ import (
 // The versions of a state file.
 const (
 	firstVersion = 1
-	// keptExamplesVersion is for the classifiers and regressions that keep examples. Release 1.5.0 wrote the same content as
-	// the first version, which release 1.4.0 takes for damage.
-	keptExamplesVersion = 2
 	// timelineVersion is for the recommender "items". Releases before 1.6.0 would lose the order of its events.
 	timelineVersion = 2
 	// relationsVersion is for the anomaly detectors whose models have parts that releases before 1.6.0 would skip.
 	relationsVersion = 2
 	// copiesVersion is for stat from edition 2 on. Release 1.9.0 takes the model of a server with copies for damaged.
 	copiesVersion = 3
+	// delaysVersion is for the classifiers and regressions that watch the delays of labels, which release 1.9.0 takes for damage.
+	delaysVersion = 3
 )
 
 // stateVersion returns the lowest version that describes the state of a model, so that earlier releases open all that
@@ -43,7 +42,7 @@ func stateVersion(system modelfile.System) byte {
 	supervised := system.Type == "classifier" || system.Type == "regression"
 	adaptive := hasMethod && method.Str == "adaptive"
 	if supervised && adaptive && number >= edition.Third {
-		return keptExamplesVersion
+		return delaysVersion
 	}
 	if system.Type == "recommender" && hasMethod && method.Str == "items" {
 		return timelineVersion

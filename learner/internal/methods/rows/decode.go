@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 
 	"github.com/jubatus/jubatus-go/internal/cell"
@@ -80,6 +81,7 @@ func (r *Reader) Read(call *engine.Call, from *mpack.Reader, row *Row) error {
 	} else if row.Size() > maxSize {
 		return errSize
 	}
+	row.HasIDs = r.keys.history && slices.ContainsFunc(row.Categories, func(c Category) bool { return c.Key.history })
 	row.Print = row.print()
 	return call.Steps(row.Size())
 }

@@ -79,11 +79,15 @@ type Key struct {
 	target   bool
 	ngrams   bool
 	sparse   bool
-	_        [23]byte // aligns keys with cache lines
+	history  bool
+	_        [22]byte // aligns keys with cache lines
 }
 
 // Declared reports whether the key has a permanent kind.
 func (k *Key) Declared() bool { return k.kind != cell.Unknown && !k.guessed }
+
+// HasHistory reports whether the key's values are ids with a history.
+func (k *Key) HasHistory() bool { return k.history }
 
 // keys finds the Key for a name. Most data have their keys in the same order, so readers try the
 // successor of the previous key first.
@@ -93,6 +97,7 @@ type keys struct {
 	byName       map[string]*Key
 	bytes        int    // of the names and their Keys
 	sparse       []*Key // see sparseKeys; nil until that is called
+	history      bool   // whether a key has a history
 	start        Key    // precedes the first key of a datum
 }
 
@@ -125,7 +130,8 @@ func (k *keys) named(name []byte) *Key {
 	key.Array = key
 	if d := (*k.declarations)[key.Name]; d != nil && !(d.Guessed && d.Kind == cell.Ignored) {
 		key.kind, key.guessed, key.target, key.spelling = d.Kind, d.Guessed, d.Target, &d.Spelling
-		key.ngrams, key.sparse = d.NGrams, d.Sparse
+		key.ngrams, key.sparse, key.history = d.NGrams, d.Sparse, d.History
+		k.history = k.history || d.History
 	} else if n := cell.Base(name); n < len(name) {
 		a := k.named(name[:n])
 		key.Array, key.spelling = a, a.spelling

@@ -30,6 +30,10 @@ type Row struct {
 	Batch   uint64  // how many examples have arrived together with it; 0 if it is learned like a call of its own
 	Memo    []byte  // what the model has noted when it predicted the row, if it has
 
+	// HasIDs reports whether it has a column with a history. Past is the encoded datum whose numbers Extend has added, or nil.
+	HasIDs bool
+	Past   []byte
+
 	// Features are the numbers that a Lookahead has found for the categories, with 0 for the others. They
 	// are valid only while the model has that Numbering, which is 0 if there are none.
 	Features  []uint32
@@ -109,6 +113,23 @@ func (r *Row) keep(text []byte) []byte {
 	start := len(r.text)
 	r.text = append(r.text, text...)
 	return r.text[start:len(r.text):len(r.text)]
+}
+
+// Extend adds the numbers of another row, in their usual order.
+func (r *Row) Extend(past *Row) {
+	r.Past = r.keep(past.Encoded)
+	own, more := len(r.Numbers), len(past.Numbers)
+	r.Numbers = append(r.Numbers, past.Numbers...)
+	for own > 0 && more > 0 { // merge from the end
+		if compareNumbers(r.Numbers[own-1], past.Numbers[more-1]) > 0 {
+			r.Numbers[own+more-1] = r.Numbers[own-1]
+			own--
+		} else {
+			r.Numbers[own+more-1] = past.Numbers[more-1]
+			more--
+		}
+	}
+	copy(r.Numbers, past.Numbers[:more])
 }
 
 // Digits returns the category that a number stands for, in all its spellings.

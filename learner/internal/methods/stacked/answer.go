@@ -17,6 +17,7 @@ type Scratch struct {
 	Unknown bool
 
 	features features
+	past     pastScratch
 	opinions
 	earlier   opinions         // the opinions in the memo of a prediction whose label has come
 	outputs   [experts]float64 // a regression's answers, each in the scale of the expert's own target
@@ -60,6 +61,7 @@ func (m *Model) prepare(row *rows.Row, s *Scratch, learns bool) error {
 		return err
 	}
 
+	m.addPast(row, &s.past)
 	if learns {
 		s.features.admission = m.admission(row)
 	}

@@ -49,6 +49,7 @@ const (
 func (m *Model) arrive(x *example, s *Scratch, class int) {
 	opinions, delay := m.remember(x.Memo, s)
 	x.opinions = opinions
+	x.class = class
 	row := m.burstRow(x, s, class, delay)
 
 	// A trained model whose detector has seen no rows was loaded.

@@ -46,6 +46,7 @@ type column struct {
 	tally           // includes what the node has learned since the last MIX
 	extent
 	features [numericFeatures]uint32 // caches the features of its numbers; 0 if one has not been looked up
+	past     bool                    // whether its numbers describe the past of ids, and so are from no datum
 	reported bool                    // whether the log says that values are dropped
 
 	common, sent tally // the tally as of the last MIX, and as of the last diff
@@ -78,6 +79,7 @@ type catalog struct {
 	numbers  map[string]int32 // the index of each key
 	numeric  []deep.Column    // the shapes of the columns with numbers
 	frequent *shared.Table[columns.Frequent]
+	hidden   *deep.Inputs // the network's inputs from hidden dates; see listHidden
 
 	// stamp is unique among all catalogs, and changes with each eviction. Cached indexes of columns and features are valid
 	// only with the stamp that they were found with.
@@ -128,7 +130,7 @@ func (t *catalog) enter(key string) int32 {
 	i, ok := t.numbers[key]
 	if !ok {
 		i = int32(len(t.columns))
-		t.columns = append(t.columns, column{extent: noExtent, numeric: -1, frequent: -1})
+		t.columns = append(t.columns, column{extent: noExtent, numeric: -1, frequent: -1, past: isPast(key)})
 		t.keys = append(t.keys, key)
 		t.numbers[key] = i
 	}
@@ -296,7 +298,7 @@ func retime(n *rows.Number) {
 
 // appendList appends the answer of get_columns: the declared and the recorded columns in the order of their keys.
 func (t *catalog) appendList(b []byte, declarations rows.Declarations) []byte {
-	keys := slices.AppendSeq(slices.Clone(t.keys), maps.Keys(declarations))
+	keys := slices.AppendSeq(slices.DeleteFunc(slices.Clone(t.keys), isPast), maps.Keys(declarations))
 	slices.Sort(keys)
 	keys = slices.Compact(keys)
 
@@ -339,7 +341,7 @@ func (m *Model) AppendMedians(b []byte) []byte {
 	var d datum.Datum
 	t := &m.catalog
 	for _, key := range slices.Sorted(slices.Values(t.keys)) {
-		if c := &t.columns[t.numbers[key]]; c.numeric >= 0 && c.kind() == cell.Number {
+		if c := &t.columns[t.numbers[key]]; c.numeric >= 0 && c.kind() == cell.Number && !c.past {
 			if median, ok := t.numeric[c.numeric].Median(); ok {
 				d.AddNum(key, median)
 			}

@@ -21,7 +21,7 @@ func (m *Model) watchLoss(x *example) {
 	}
 
 	if m.surprise.probation > 0 {
-		m.probed.offer(x.Encoded, x.truth, x.random)
+		m.probed.offer(x.kept, x.truth, x.random)
 	} else {
 		m.probed = reservoir{}
 	}

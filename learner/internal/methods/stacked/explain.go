@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math"
 	"slices"
+	"strings"
 
 	"github.com/jubatus/jubatus-go/learner/evaluation"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/rows"
@@ -131,12 +132,20 @@ func (m *Model) explainTrend(s *Scratch, parts []evaluation.Feature) []evaluatio
 	return append(parts, evaluation.Feature{Key: "trend", Value: rest})
 }
 
+// reasonOf returns the name under which a part is shown. All parts of a number that describes the past of an id are one reason.
+func reasonOf(name string) string {
+	if isPast(name) {
+		return name[:strings.LastIndexByte(name, '@')]
+	}
+	return name
+}
+
 // Of returns the largest parts for the label at a place, less those for another one. Either may be -1.
 func (r Reasons) Of(place, less int) []evaluation.Feature {
 	sums := map[string]float64{}
 	for n, at := range [...]int{place, less} {
 		for i := 0; at >= 0 && i < len(r[at]); i++ {
-			sums[r[at][i].Key] += float64(1-2*n) * r[at][i].Value
+			sums[reasonOf(r[at][i].Key)] += float64(1-2*n) * r[at][i].Value
 		}
 	}
 

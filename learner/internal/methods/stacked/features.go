@@ -190,7 +190,7 @@ func (f *features) addSpecial(n *rows.Number) {
 	c := t.find(n.Key)
 	f.known = f.known || f.model.knows(n.Key)
 	if n.Time {
-		f.addClock(n)
+		f.addClock(n, c == nil || !c.datesHidden())
 		return
 	}
 
@@ -248,9 +248,11 @@ func (f *features) addCategory(key *rows.Key, hash uint64, infix string, value [
 // derived returns the hash of a feature that is derived from a column's values. No word has it.
 func derived(key *rows.Key, n int) uint64 { return rows.Fold(uint64(n), key.Hash) }
 
-// addClock adds the place of a time in the day, the week and the year.
-func (f *features) addClock(x *rows.Number) {
-	const hour, dayHour, weekday, month, waves = 100, 200, 300, 400, 500 // the first numbers of derived features
+// The first numbers of the features that are derived from a time.
+const hourFeature, dayHourFeature, weekdayFeature, monthFeature, waveFeature = 100, 200, 300, 400, 500
+
+// addClock adds the place of a time in the day and the week and, if it is dated, in the year.
+func (f *features) addClock(x *rows.Number, dated bool) {
 	t := time.UnixMilli(int64(x.X*1e3) + 1e3*int64(x.Offset)).UTC()
 	var memory [16]byte
 	digits := strconv.AppendInt(memory[:0], int64(t.Hour()), 10)
@@ -259,15 +261,17 @@ func (f *features) addClock(x *rows.Number) {
 		day, offset = "@weekend_hour$", 24
 	}
 
-	f.addCategory(x.Key, derived(x.Key, hour+t.Hour()), "@hour$", digits, true)
-	f.addCategory(x.Key, derived(x.Key, dayHour+offset+t.Hour()), day, digits, false)
-	f.addCategory(x.Key, derived(x.Key, weekday+int(t.Weekday())), "@weekday$", append(memory[:0], t.Weekday().String()...), true)
-	f.addCategory(x.Key, derived(x.Key, month+int(t.Month())), "@month$", append(memory[:0], t.Month().String()...), true)
+	f.addCategory(x.Key, derived(x.Key, hourFeature+t.Hour()), "@hour$", digits, true)
+	f.addCategory(x.Key, derived(x.Key, dayHourFeature+offset+t.Hour()), day, digits, false)
+	f.addCategory(x.Key, derived(x.Key, weekdayFeature+int(t.Weekday())), "@weekday$", append(memory[:0], t.Weekday().String()...), true)
+	if dated {
+		f.addCategory(x.Key, derived(x.Key, monthFeature+int(t.Month())), "@month$", append(memory[:0], t.Month().String()...), true)
+	}
 
 	// Neighboring hours learn from each other through these.
 	sin, cos := math.Sincos((float64(t.Hour()) + float64(t.Minute())/60) * (2 * math.Pi / 24))
-	f.vectors[0].Append(f.feature(derived(x.Key, waves), x.Key, "@hour_sin", nil), float32(sin*categoryValue))
-	f.vectors[0].Append(f.feature(derived(x.Key, waves+1), x.Key, "@hour_cos", nil), float32(cos*categoryValue))
+	f.vectors[0].Append(f.feature(derived(x.Key, waveFeature), x.Key, "@hour_sin", nil), float32(sin*categoryValue))
+	f.vectors[0].Append(f.feature(derived(x.Key, waveFeature+1), x.Key, "@hour_cos", nil), float32(cos*categoryValue))
 }
 
 // addVector adds the elements of a vector. All vectors of a column are scaled by the same factor.

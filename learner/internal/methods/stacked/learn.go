@@ -14,6 +14,7 @@ import (
 // example is a row while it is learned.
 type example struct {
 	*rows.Row
+	kept      []byte     // the datum, followed by its past
 	truth     deep.Truth // with the weight as a multiple of the usual one
 	feedback  shape.Feedback
 	surprise  float64 // the loss of the ablest expert, or -1 if it had no answer
@@ -24,6 +25,7 @@ type example struct {
 	repeated  bool    // whether it belongs to a further pass over the same rows
 
 	// These follow from how it has arrived.
+	class int // the number of its label, or of the range of its target
 	order burst.Order
 	// inRun is set in a long run of one label. That cannot show a contradiction, because its rows may be selected mistakes.
 	inRun bool
@@ -39,6 +41,11 @@ type example struct {
 func (m *Model) example(row *rows.Row, truth uint64) example {
 	print := layers.Scramble(row.Print)
 	x := example{Row: row, truth: deep.Truth{Weight: 1}, surprise: -1}
+	x.kept = row.Encoded
+	if row.Past != nil {
+		m.rehearsal.kept = append(append(m.rehearsal.kept[:0], row.Encoded...), row.Past...)
+		x.kept = m.rehearsal.kept
+	}
 	x.duplicate, x.repeated = m.repeats.add(print, layers.Scramble(truth))
 	x.random = layers.Scramble(print + uint64(m.rows()))
 	x.priority = shape.Priority(m.rows(), x.random)
@@ -217,6 +224,7 @@ func (m *Model) finish(x *example, s *Scratch) {
 			m.watchLoss(x)
 		}
 		m.keep(x, s)
+		m.recordPast(x)
 	}
 
 	// Rehearsals keep the earlier rows right, and slow down the learning of the new ones. During the warm-up, the reservoir
@@ -244,7 +252,7 @@ func (m *Model) keep(x *example, s *Scratch) {
 		return
 	}
 
-	m.reservoir.offer(x.Encoded, x.truth, layers.Scramble(x.random))
+	m.reservoir.offer(x.kept, x.truth, layers.Scramble(x.random))
 	skips := s.duty == resting && !x.inLesson // a new label has too few rows to leave any out
 	if m.handles(s) && !skips {
 		s.context = m.context()

@@ -16,6 +16,7 @@ type local struct {
 	bursts    burst.Detector
 	upload    upload
 	surprise  surprise
+	delays    delays
 	reservoir reservoir
 
 	// probed has the rows of the present probation, and is empty outside of one. They are in the reservoir, too, by chance.
@@ -52,11 +53,11 @@ func (m *Model) State(s *engine.State) { s.Part(localPart{m}) }
 
 type localPart struct{ *Model }
 
-// The members of the local part in checkpoints of release 1.4.0, and in later ones.
-const firstMembers, localMembers = 4, 10
+// The members of the local part in checkpoints: of format 4, of formats 5 to 9, and of later ones.
+const firstMembers, membersWithoutDelays, localMembers = 4, 10, 11
 
 // Pack appends [surprise, fingerprints, their counts, network, bursts, reservoir, rows of the probation,
-// category of the upload, misfit, numbers].
+// category of the upload, misfit, numbers, delays].
 func (m localPart) Pack(b []byte) []byte {
 	r := &m.repeats
 	b = m.surprise.append(mpack.AppendArrayHeader(b, localMembers))
@@ -68,7 +69,8 @@ func (m localPart) Pack(b []byte) []byte {
 	}
 	b = m.probed.append(m.reservoir.append(m.bursts.Append(b)))
 	b = mpack.AppendUint(b, m.upload.category)
-	return flat.AppendFields(mpack.AppendBool(b, m.misfit), m.local.numbers())
+	b = flat.AppendFields(mpack.AppendBool(b, m.misfit), m.local.numbers())
+	return m.delays.append(b)
 }
 
 // Unpack changes the network at once, because it has exclusive access.
@@ -76,9 +78,10 @@ func (m localPart) Unpack(r *mpack.Reader, _ engine.Source) (commit func(), err 
 	var l local
 	d := mpack.Decode(r)
 	members := d.Array()
-	if members == localMembers {
+	flat.Require(d, members == firstMembers || members == membersWithoutDelays || members == localMembers)
+	if members > firstMembers {
 		l.surprise = readSurprise(d)
-	} else if flat.Require(d, members == firstMembers) {
+	} else {
 		d.Skip() // the means of another loss
 	}
 	prints, counts := flat.Read[uint32](d), flat.Read[uint64](d)
@@ -90,7 +93,7 @@ func (m localPart) Unpack(r *mpack.Reader, _ engine.Source) (commit func(), err 
 	} else {
 		m.network.ReadState(d, new(m.context()))
 	}
-	if members == localMembers {
+	if members > firstMembers {
 		known := func(label int) bool { return slices.Contains(m.context().Labels, label) }
 		l.bursts = burst.Read(d)
 		l.reservoir = readReservoir(d, known)
@@ -98,6 +101,9 @@ func (m localPart) Unpack(r *mpack.Reader, _ engine.Source) (commit func(), err 
 		l.upload.category = d.Uint64()
 		l.misfit = d.Bool()
 		flat.ReadFields(d, l.numbers(), 1e200)
+	}
+	if members == localMembers {
+		l.delays = readDelays(d)
 	}
 	return func() { m.local = l }, d.Err()
 }

@@ -47,6 +47,9 @@ type growth struct {
 // usable returns the part of a limit that is for columns and features.
 func usable(limit uint64) float64 { return float64(limit - min(limit/2, reserveBytes)) }
 
+// historyRoom returns the bytes for the history of ids, where 0 means any. As much again is left for spare capacity and for copies.
+func historyRoom(limit uint64) float64 { return usable(limit) / 6 }
+
 func (t *catalog) bytes() float64 {
 	return float64(columnBytes*len(t.columns) + shapeBytes*len(t.numeric))
 }
@@ -63,6 +66,9 @@ func (m *Model) fill(limit uint64) (room, share float64) {
 		return 0, 0
 	}
 	room = max(usable(limit)-m.catalog.bytes(), usable(limit)/2) / 2
+	if !m.past.Empty() {
+		room -= historyRoom(limit)
+	}
 	size := float64(m.linear.Bytes())
 	return room, (size + m.spread()) / room
 }
@@ -185,6 +191,10 @@ func (m *Model) memoryStatus(set func(key, value string)) {
 	}
 	set("dropped_features", strconv.FormatFloat(m.totals.all[evictedAt], 'f', 0, 64))
 	set("dropped_values", strconv.FormatFloat(m.totals.all[skippedAt], 'f', 0, 64))
+	if !m.past.Empty() {
+		set("history_bytes", strconv.FormatFloat(m.past.Bytes(), 'f', 0, 64))
+		set("dropped_histories", strconv.FormatFloat(m.past.Evicted(), 'f', 0, 64))
+	}
 	if key := m.catalog.mostLost(); key != "" {
 		set("dropped_column", key)
 	}

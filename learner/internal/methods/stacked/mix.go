@@ -7,6 +7,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/stacked/deep"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/stacked/flat"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/stacked/history"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/stacked/linear"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/stacked/shape"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -26,7 +27,10 @@ type diff struct {
 	trend   trendExpert
 	linear  *linear.Diff
 	network *deep.Diff // nil if the model is only linear
-	marked  bool       // whether it is from a model with n-grams
+
+	marks    marks
+	subjects subjects
+	history  *history.Diff // nil without its mark
 }
 
 type columnDiff struct {
@@ -36,11 +40,12 @@ type columnDiff struct {
 	shape shape.Diff
 }
 
-// append appends [version, nodes, cutoff, totals, labels, [[key, tally, extent, shape]…], target, stack, linear models, network].
+// append appends [version, nodes, cutoff, totals, labels, [[key, tally, extent, shape]…], target, stack, linear models, network],
+// and what its marks add.
 func (x *diff) append(b []byte) []byte {
 	const others = 1 << 18 // the bytes that the other members usually need
 	b = slices.Grow(b, x.linear.Size()+x.network.Size()+others*min(x.linear.Size()/others, 1))
-	b = mpack.AppendUint(mpack.AppendUint(appendHeader(b, 10, x.marked), x.version), uint64(x.nodes))
+	b = mpack.AppendUint(mpack.AppendUint(x.marks.appendHeader(b, 10), x.version), uint64(x.nodes))
 	b = x.labels.append(flat.Append(mpack.AppendUint(b, uint64(x.cutoff)), x.totals[:]))
 	b = mpack.AppendArrayHeader(b, len(x.columns))
 	for i := range x.columns {
@@ -51,16 +56,21 @@ func (x *diff) append(b []byte) []byte {
 	x.linear.Attach(constantHash, x.trend.encode())
 	b = x.linear.Append(flat.Append(x.target.Append(b), x.stack.numbers()))
 	if x.network == nil {
-		return mpack.AppendNil(b)
+		b = mpack.AppendNil(b)
+	} else {
+		b = x.network.Append(b)
 	}
-	return x.network.Append(b)
+	if x.marks.history {
+		b = x.history.Append(x.subjects.append(b))
+	}
+	return b
 }
 
 func (o *Options) readDiff(r *mpack.Reader) (*diff, error) {
 	d := mpack.Decode(r)
-	marked := readHeader(r, d, 10)
+	marks := readHeader(d, 10)
 	x := &diff{version: d.Uint64(), nodes: d.Uint32(), cutoff: linear.Rank(d.Uint32()), totals: readTotals(d), labels: o.readLabels(d)}
-	x.marked = marked
+	x.marks = marks
 	x.columns = mpack.List(d, func(d *mpack.Decoder) columnDiff {
 		d.ArrayOf(4)
 		return columnDiff{d.String(), readTally(d), readExtent(d), shape.ReadDiff(d)}
@@ -75,6 +85,9 @@ func (o *Options) readDiff(r *mpack.Reader) (*diff, error) {
 		d.Skip()
 	} else {
 		x.network = deep.ReadDiff(d, max(len(x.labels.names), o.models()))
+	}
+	if marks.history {
+		x.subjects, x.history = readSubjects(d), history.ReadDiff(d)
 	}
 	if err := d.Err(); err != nil {
 		return nil, fmt.Errorf("adaptive diff: %w", err)
@@ -110,7 +123,8 @@ func (m *Model) Diff(b []byte) []byte {
 	m.totals.sent = m.totals.all
 
 	x := diff{version: m.version, nodes: 1, cutoff: m.cutoff(m.limit), totals: m.totals.all, labels: m.labels, stack: m.stack.stackState, linear: m.linear.Diff()}
-	x.marked = m.needsNGrams()
+	x.marks = m.marks()
+	x.subjects, x.history = m.past.subjects, m.past.Diff(historyRoom(m.limit))
 	add(x.totals[:], m.totals.common[:], -1)
 	if x.totals[rowsAt] > 0 {
 		x.target = m.target.Diff()
@@ -181,6 +195,7 @@ func (m *Model) put(r *mpack.Reader, sole *shapes) (ok bool, err error) {
 	if result.totals[rowsAt] > 0 && !ahead {
 		m.stack.stackState = result.stack
 	}
+	m.putPast(result, included, ahead)
 	numbers := m.admit(&result.labels)
 	// The weights of a single label are its odds against the next one, which nodes must agree on first.
 	if m.regression || result.linear.Wide() || len(result.labels.order) > 1 {
@@ -199,6 +214,18 @@ func (m *Model) put(r *mpack.Reader, sole *shapes) (ok bool, err error) {
 	m.deleted = nil
 	m.version++
 	return true, nil
+}
+
+// putPast takes the history of a result. ahead reports whether the node has later subjects.
+func (m *Model) putPast(result *diff, included, ahead bool) {
+	if !result.marks.history {
+		m.past.Put(new(history.Diff), false)
+		return
+	}
+	if result.totals[rowsAt] > 0 && !ahead {
+		m.past.subjects = result.subjects
+	}
+	m.past.Put(result.history, included)
 }
 
 // soleContributor is the only node whose rows a result has. Its shapes are nil if there is no such node.
@@ -232,6 +259,7 @@ func (m *Model) putShapes(result *diff, sole soleContributor, included, settled 
 			put(&m.catalog.shape(c, x.key).Tracker, x.shape, settled, func() *shape.Built { return sole.column(x.key) })
 		}
 	}
+	m.catalog.listHidden()
 }
 
 // admit adds the labels of a result, and returns the own number for each, or nil for a regression.
@@ -275,10 +303,11 @@ type fold struct {
 
 	contributors int     // the diffs that have rows
 	shapes       *shapes // of the last of these
+	busiest      float64 // the most rows of a diff with a history; the sum has its subjects
 }
 
 func newFold(o *Options, version uint64) *fold {
-	return &fold{options: o, sum: diff{version: version}, columns: map[string]int{}, linear: linear.NewFold(o.models())}
+	return &fold{options: o, sum: diff{version: version, history: new(history.Diff)}, columns: map[string]int{}, linear: linear.NewFold(o.models())}
 }
 
 // Add implements engine.Fold.
@@ -295,7 +324,10 @@ func (f *fold) add(r *mpack.Reader, more supplement) error {
 
 	sum := &f.sum
 	sum.nodes += x.nodes
-	sum.marked = sum.marked || x.marked
+	sum.marks.ngrams = sum.marks.ngrams || x.marks.ngrams
+	if x.marks.history {
+		f.addPast(x)
+	}
 	sum.cutoff = max(sum.cutoff, x.cutoff)
 	clock := max(sum.totals[clockAt], x.totals[clockAt])
 	add(sum.totals[:], x.totals[:], 1)
@@ -341,6 +373,14 @@ func (f *fold) add(r *mpack.Reader, more supplement) error {
 		f.network.Add(x.network, numbers)
 	}
 	return nil
+}
+
+func (f *fold) addPast(x *diff) {
+	f.sum.marks.history = true
+	f.sum.history.Add(x.history)
+	if x.totals[rowsAt] >= f.busiest {
+		f.sum.subjects, f.busiest = x.subjects, x.totals[rowsAt]
+	}
 }
 
 // Append implements engine.Fold.

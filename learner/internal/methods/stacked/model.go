@@ -4,7 +4,9 @@ package stacked
 
 import (
 	"log/slog"
+	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/jubatus/jubatus-go/internal/cell"
 	"github.com/jubatus/jubatus-go/learner/config"
@@ -98,7 +100,9 @@ type state struct {
 	trend   trendExpert // a classifier leaves it empty
 	settled uint32      // the highest feature that an earlier row had
 	growth  growth
-	marked  bool // whether it was unpacked from a model with n-grams
+	past    past
+
+	hadNGrams bool // whether it was unpacked from a model with n-grams
 	local
 }
 
@@ -134,6 +138,7 @@ func (m *Model) empty() state {
 		linear:  linear.New(m.models(), m.options.Shared),
 		stack:   newStack(m.regression, !m.options.Linear),
 	}
+	s.past.Shared = m.options.Shared
 	if !m.options.Linear {
 		s.network = deep.New(m.options.Shared)
 	}
@@ -167,10 +172,11 @@ var bothTargets = []int{0, 1}
 
 // context returns what the network needs to know of the columns and the labels or targets.
 func (m *Model) context() deep.Context {
+	c := deep.Context{Columns: m.catalog.numeric, Labels: m.labels.order, Hidden: m.catalog.hidden}
 	if m.regression {
-		return deep.Context{Columns: m.catalog.numeric, Labels: bothTargets, Target: &m.target.Shape}
+		c.Labels, c.Target = bothTargets, &m.target.Shape
 	}
-	return deep.Context{Columns: m.catalog.numeric, Labels: m.labels.order}
+	return c
 }
 
 // Labels returns the number of labels. They have places from 0, in the order of their names.
@@ -208,6 +214,7 @@ func (m *Model) DeleteLabel(label []byte) bool {
 		m.network.DeleteLabel(number)
 	}
 	m.labels.remove(place)
+	m.past.labels = slices.DeleteFunc(m.past.labels, func(name string) bool { return name == string(label) })
 
 	// The result of a running MIX still has the label, and must not bring it back.
 	if m.waiting {
@@ -260,6 +267,9 @@ func (m *Model) Status(set func(key, value string)) {
 	set("num_columns", strconv.Itoa(len(m.catalog.columns)))
 	set("max_columns", strconv.Itoa(cell.MaxColumns))
 	m.memoryStatus(set)
+	if keys := m.catalog.hiddenDates(); len(keys) > 0 {
+		set("hidden_dates", strings.Join(keys, ", "))
+	}
 
 	if m.options.Shared {
 		set("num_features_diff", strconv.Itoa(m.linear.Unshared()))

@@ -4,8 +4,6 @@ import (
 	"math"
 
 	"github.com/jubatus/jubatus-go/learner/internal/methods/rows"
-	"github.com/jubatus/jubatus-go/learner/internal/methods/stacked/flat"
-	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
 // The words, the pairs and the sequences of a short text are each scaled to one of these shares of the length that its
@@ -62,31 +60,4 @@ func (f *features) sequenceWords() map[uint32]string {
 		}
 	}
 	return names
-}
-
-// ngramsMark is a further element of models and diffs with n-grams. It makes a release that lacks n-grams refuse them
-// instead of misreading them.
-const ngramsMark = "ngrams"
-
-// needsNGrams reports whether the model's packed form and its diffs get the mark.
-func (m *Model) needsNGrams() bool { return m.marked || m.options.Declarations.Load().HasNGrams() }
-
-// appendHeader begins an array of n elements, which the mark precedes if it is wanted.
-func appendHeader(b []byte, n int, marked bool) []byte {
-	if !marked {
-		return mpack.AppendArrayHeader(b, n)
-	}
-	return mpack.AppendRaw(mpack.AppendArrayHeader(b, n+1), ngramsMark)
-}
-
-// readHeader reads what appendHeader wrote.
-func readHeader(r *mpack.Reader, d *mpack.Decoder, n int) (marked bool) {
-	ahead := *r
-	if size, _ := ahead.ArrayHeader(); size != n+1 {
-		d.ArrayOf(n)
-		return false
-	}
-
-	d.ArrayOf(n + 1)
-	return flat.Require(d, d.String() == ngramsMark)
 }

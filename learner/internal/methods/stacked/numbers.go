@@ -94,7 +94,7 @@ func (f *features) placeNumbers() {
 		if c == nil || x.Time || x.Coded || c.coded() {
 			f.special = append(f.special, i)
 		}
-		if c == nil || c.numeric < 0 || t.numeric[c.numeric].Cuts() == 0 {
+		if c == nil || c.numeric < 0 || t.numeric[c.numeric].Cuts() == 0 || c.datesHidden() {
 			continue
 		}
 
@@ -191,7 +191,7 @@ func (f *features) addNumbers() {
 			end += 2
 		}
 
-		if seen >= frequentShare*rows {
+		if seen >= frequentShare*rows && !n.column.past {
 			if factors < linear.MaxFactors {
 				p.keys[factors], p.factors[0][factors] = n.Key, float32(clip(z, furthestFactor))
 			}
@@ -209,7 +209,7 @@ func (f *features) addNumbers() {
 		for i, n := range f.numbers {
 			z := n.shape.Log.Score(n.shape.Squash(n.input))
 			second.Values[i] = float32(clip(z, furthest) * value)
-			if n.column.numbers() >= frequentShare*rows && factors < linear.MaxFactors {
+			if n.column.numbers() >= frequentShare*rows && !n.column.past && factors < linear.MaxFactors {
 				p.factors[1][factors] = float32(clip(z, furthestFactor))
 				factors++
 			}

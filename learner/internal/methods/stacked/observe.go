@@ -5,6 +5,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/cell"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/rows"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/stacked/delay"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/stacked/shape"
 )
 
@@ -47,6 +48,11 @@ func (m *Model) observe(x *example, s *Scratch) (reshaped bool) {
 		}
 
 		tracker, bin := t.shape(c, n.Key.Name), -1
+		if n.Time || c.hasUnixTimes() {
+			row := delay.Row{Time: n.X, Wild: tracker.Cuts() > 0 && tracker.Wild(n.X), Class: x.class, Batch: x.Batch}
+			switched := m.watchDelay(n.Key.Column, row)
+			reshaped = reshaped || switched
+		}
 		if len(placed) > 0 && placed[0].Number == n {
 			reshaped = reshaped || placed[0].beyond != 0 // the range now includes it
 			bin = placed[0].bin

@@ -29,7 +29,7 @@ func (o *opinions) overshoot(scale *shape.Scale) float64 {
 const maxOpinionLabels = 64
 
 // Predict is like Ask for a row whose label comes later. It returns the row's Memo for then:
-// [rows, hash of the labels, answers, scale and trend of a regression].
+// [rows, hash of the labels, answers, scale and trend of a regression], followed by the row's past.
 func (m *Model) Predict(row *rows.Row, s *Scratch) (memo []byte, err error) {
 	if err := m.prepare(row, s, false); err != nil {
 		return nil, err
@@ -51,7 +51,17 @@ func (m *Model) Predict(row *rows.Row, s *Scratch) (memo []byte, err error) {
 	if m.regression {
 		values = []float64{m.target.Raw.Mean, m.target.Raw.Deviation, s.trend, s.beyond}
 	}
-	return flat.Append(flat.Append(mpack.AppendUint(memo, labels), answers), values), nil
+	memo = flat.Append(flat.Append(mpack.AppendUint(memo, labels), answers), values)
+	return append(memo, row.Past...), nil
+}
+
+// pastInMemo returns the past in a memo of Predict, which is empty if the row had none.
+func pastInMemo(memo []byte) []byte {
+	r := mpack.NewReader(memo)
+	if r.Skip() != nil {
+		return nil
+	}
+	return r.Rest()
 }
 
 func (m *Model) labelsHash() (hash uint64) {

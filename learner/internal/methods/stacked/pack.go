@@ -9,6 +9,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/internal/features/columns"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/stacked/deep"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/stacked/flat"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/stacked/history"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/stacked/linear"
 	"github.com/jubatus/jubatus-go/learner/shared"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -20,7 +21,8 @@ func (m *Model) Pack(b []byte) []byte {
 	if !m.options.Shared { // a node without MIX does not keep the common counts up to date
 		common = m.totals.all
 	}
-	b = mpack.AppendUint(appendHeader(b, 13, m.needsNGrams()), m.version)
+	marks := m.marks()
+	b = mpack.AppendUint(marks.appendHeader(b, 13), m.version)
 	b = flat.Append(b, []float64{m.growth.peers, m.growth.mixed})
 	b = m.labels.append(flat.Append(flat.Append(b, m.totals.all[:]), common[:]))
 
@@ -47,7 +49,11 @@ func (m *Model) Pack(b []byte) []byte {
 	} else {
 		b = m.network.Pack(b)
 	}
-	return m.frequent.AppendDiff(m.frequent.AppendCommon(b))
+	b = m.frequent.AppendDiff(m.frequent.AppendCommon(b))
+	if marks.history {
+		b = m.past.Pack(m.past.subjects.append(b))
+	}
+	return b
 }
 
 // Unpack implements engine.Part. Samples and the weights of the network keep what a peer has learned
@@ -57,7 +63,8 @@ func (m *Model) Unpack(r *mpack.Reader, from engine.Source) (commit func(), err 
 	common := from == engine.FromPeer // whether to leave out the counts since the last MIX
 
 	d := mpack.Decode(r)
-	s.marked = readHeader(r, d, 13)
+	marks := readHeader(d, 13)
+	s.hadNGrams = marks.ngrams
 	version := d.Uint64()
 	var grown [2]float64
 	flat.Fill(d, grown[:], largestCount)
@@ -82,6 +89,9 @@ func (m *Model) Unpack(r *mpack.Reader, from engine.Source) (commit func(), err 
 	frequent := shared.New(columns.Frequents)
 	frequent.ReadCommon(d)
 	frequent.ReadDiff(d, from)
+	if marks.history {
+		s.past = past{subjects: readSubjects(d), Table: history.Unpack(d, o.Shared, common)}
+	}
 	if err := d.Err(); err != nil {
 		return nil, fmt.Errorf("adaptive model: %w", err)
 	}
@@ -125,6 +135,7 @@ func (t *catalog) read(d *mpack.Decoder, common bool) {
 			t.numeric[at].Hash = hashOf(t.keys[i])
 		}
 	}
+	t.listHidden()
 }
 
 // largestCount limits the counts in stored data, so that their sums stay finite.

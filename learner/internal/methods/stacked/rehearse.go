@@ -15,6 +15,7 @@ type rehearsal struct {
 	reader  *rows.Reader
 	row     rows.Row
 	scratch Scratch
+	kept    []byte // the row that is being learned, with its past
 }
 
 // recall yields the truths of some kept rows, each with a scratch that has the answers of the linear models.
@@ -34,6 +35,9 @@ func (m *Model) reread(datum []byte, convert func(*rows.Number)) (ok bool) {
 	r, from := &m.rehearsal, mpack.NewReader(datum)
 	if r.reader.Read(nil, &from, &r.row) != nil || m.catalog.resolve(&r.row) != nil {
 		return false
+	}
+	if r.row.HasIDs && from.Len() > 0 {
+		r.scratch.past.extend(&r.row, from.Rest())
 	}
 	for i := 0; i < len(r.row.Numbers) && convert != nil; i++ {
 		convert(&r.row.Numbers[i])

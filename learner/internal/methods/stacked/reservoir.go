@@ -27,7 +27,7 @@ type reservoir struct {
 	offered uint64 // how many rows it was offered, but at most reservoirSpan
 }
 
-// keptRow is an encoded datum with its label or target.
+// keptRow is an encoded datum, which its past may follow, with its label or target.
 type keptRow struct {
 	datum []byte
 	deep.Truth

@@ -49,6 +49,7 @@ type Context struct {
 	Columns []Column
 	Labels  []int        // of the answers, in their order. A regression has 0 for the target, and 1 for its logarithm
 	Target  *shape.Shape // nil for a classifier
+	Hidden  *Inputs      // the columns and categories that must not count, also in the rows of the ring; nil if there are none
 }
 
 // Inputs are the values of a row.
@@ -113,6 +114,22 @@ func (p *Pass) Set(c *Context, in *Inputs) {
 		categories[i] = signal{in.Categories[i], float32(factor)}
 	}
 	p.signals = s
+	if c.Hidden != nil {
+		p.hide(in, c.Hidden)
+	}
+}
+
+func (p *Pass) hide(in, hidden *Inputs) {
+	for i, column := range in.Columns {
+		if slices.Contains(hidden.Columns, column) {
+			p.Mute(in, i)
+		}
+	}
+	for i, slot := range in.Categories {
+		if slices.Contains(hidden.Categories, slot) {
+			p.Mute(in, len(in.Numbers)+i)
+		}
+	}
 }
 
 // Mute leaves out a number, or the category with an index after those of all numbers.

@@ -1,0 +1,150 @@
+package delay
+
+import "math"
+
+// block is the latest examples, up to those that show whether the groups lag equally far behind the frontier.
+type block struct {
+	rows   float64
+	groups [groups]sample
+}
+
+// sample is the examples of one group in a block.
+type sample struct {
+	rows      float64
+	time, lag float64 // their means
+	squares   float64 // the sum of the lags' squared distances from their mean
+
+	before   float64 // the group's latest time before the block
+	expected float64 // the group's rows in the last block
+}
+
+// The numbers of a group's examples in a block.
+const (
+	fewest = 8   // for any comparison
+	enough = 32  // to show that the delays are equal, if their lags vary little
+	plenty = 256 // the same for any lags
+
+	// patience is the number of all examples after which a block no longer waits for a rare group.
+	patience = 1 << 14
+)
+
+func (b *block) add(group int, time, lag float64) {
+	s := &b.groups[group]
+	b.rows++
+	s.rows++
+	s.time += (time - s.time) / s.rows
+	off := lag - s.lag
+	s.lag += off / s.rows
+	s.squares += off * (lag - s.lag)
+}
+
+// extremes returns the groups with the least and the most lag. Both are nil unless two groups can be compared.
+func (b *block) extremes() (quick, slow *sample) {
+	for i := range b.groups {
+		s := &b.groups[i]
+		switch {
+		case s.rows < fewest:
+		case quick == nil:
+			quick = s
+		case slow == nil && s.lag < quick.lag:
+			quick, slow = s, quick
+		case s.lag < quick.lag:
+			quick = s
+		case slow == nil || s.lag > slow.lag:
+			slow = s
+		}
+	}
+	if slow == nil {
+		return nil, nil
+	}
+	return quick, slow
+}
+
+// scarcest returns the fewest rows of any group that the block or the last one has had.
+func (b *block) scarcest() float64 {
+	least := b.rows
+	for _, s := range b.groups {
+		if s.rows > 0 || s.expected > 0 {
+			least = min(least, s.rows)
+		}
+	}
+	return least
+}
+
+// suspect is the last block in which one group lagged behind another.
+type suspect struct {
+	gap       float64 // between their lags; 0 if there is no such block
+	quickTime float64 // the mean time of the quick group, in the last such block in which time has advanced
+}
+
+// judgeBlock ends the block if it is conclusive. It only looks now and then, after an example of a group.
+func (d *Detector) judgeBlock(group int) Verdict {
+	const (
+		significant   = 4.5 // standard errors
+		insignificant = 2
+		hour          = 3600
+	)
+	b := &d.block
+	if int(b.groups[group].rows)%fewest != 0 {
+		return Open
+	}
+	quick, slow := b.extremes()
+	if quick == nil {
+		return Open
+	}
+
+	// The larger deviation stands for both, because a few examples understate theirs.
+	deviation := math.Sqrt(max(quick.squares/quick.rows, slow.squares/slow.rows))
+	standardError := deviation * math.Sqrt(1/quick.rows+1/slow.rows)
+	gap, harmless := slow.lag-quick.lag, min(d.span()/1000, hour)
+	if gap > harmless && gap > significant*standardError {
+		verdict := d.judgeGap(quick, slow, deviation)
+		d.endBlock()
+		return verdict
+	}
+
+	rows := b.scarcest()
+	if b.rows >= patience {
+		rows = min(quick.rows, slow.rows)
+	}
+	precise := gap+insignificant*standardError <= max(harmless, d.suspect.gap/2)
+	conclusive := rows >= plenty || rows >= enough && precise
+	small := gap <= max(harmless, insignificant*standardError)
+	if !conclusive || !small {
+		return Open
+	}
+	d.equalLag = slow.lag + 1
+	d.suspect = suspect{}
+	d.endBlock()
+	return Equal
+}
+
+// judgeGap decides about a block in which one group lags behind another. In shuffled rows, that is a true relation between dates
+// and labels. With delays, time advances, and the slow group arrives with dates that the quick one had earlier.
+func (d *Detector) judgeGap(quick, slow *sample, deviation float64) Verdict {
+	s := &d.suspect
+	s.gap = slow.lag - quick.lag
+	d.equalLag = 0
+	if !quick.advances() && !slow.advances() {
+		return Open
+	}
+
+	follows := s.quickTime != 0 && slow.time < s.quickTime+deviation
+	s.quickTime = quick.time
+	if follows {
+		return Unequal
+	}
+	return Open
+}
+
+// advances reports whether the examples are mostly later than all earlier ones of their group.
+func (s *sample) advances() bool { return s.before != 0 && s.time > s.before }
+
+func (d *Detector) endBlock() {
+	d.block.rows = 0
+	for group := range d.block.groups {
+		s := &d.block.groups[group]
+		*s = sample{before: d.latest[group], expected: s.rows}
+	}
+	d.frontier.endBlock()
+}

@@ -1,0 +1,150 @@
+// Package delay detects from a column of times that some labels arrive sooner than others, as chargebacks do. The latest
+// examples then all have the quick label, and a model would learn that a recent date means that label.
+//
+// There are two signs. One shows at once, also in a shuffled file, but only if the slow label is the most frequent one: see
+// tail. The other needs some examples of each label, and also shows that the delays have become equal: see block.
+package delay
+
+import (
+	"math"
+
+	"github.com/jubatus/jubatus-go/learner/internal/methods/stacked/flat"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// Row is what a detector needs to know of an example.
+type Row struct {
+	Time  float64
+	Wild  bool   // whether the time is probably mistyped
+	Class int    // the number of its label, or of the range of its target
+	Batch uint64 // how many examples have arrived together with it
+}
+
+// Verdict is what the latest examples show.
+type Verdict int
+
+// The verdicts.
+const (
+	Open    Verdict = iota // nothing new
+	Equal                  // all labels arrive equally late
+	Unequal                // some labels arrive sooner
+)
+
+// groups is the number of classes that are told apart. Further ones share a group.
+const groups = 8
+
+// Detector follows one column of times. The zero value has seen none. It has only numbers, so that it is easily stored.
+type Detector struct {
+	// These describe all examples whose times were not wild.
+	rows     float64
+	earliest float64
+	counts   [groups]float64
+	latest   [groups]float64
+
+	tail     tail
+	frontier frontier
+	block    block
+	suspect  suspect
+
+	// equalLag is the mean lag of the last block plus 1 if its delays were equal, and otherwise 0.
+	equalLag float64
+}
+
+// Add follows an example.
+func (d *Detector) Add(row Row) Verdict {
+	group := row.Class % groups
+	d.block.add(group, row.Time, d.frontier.lag(row))
+	if !row.Wild {
+		d.count(group, row.Time)
+	}
+
+	verdict := d.judgeBlock(group)
+	if d.tailIsThin() {
+		d.equalLag = 0
+		return Unequal
+	}
+	return verdict
+}
+
+func (d *Detector) count(group int, time float64) {
+	if d.rows == 0 || time < d.earliest {
+		d.earliest = time
+	}
+	if d.counts[group] == 0 || time > d.latest[group] {
+		d.latest[group] = time
+	}
+	d.rows++
+	d.counts[group]++
+	d.followTail(group, time)
+}
+
+// Overrules reports whether the column has shown equal delays, and is nearer to the time of the events than another one. The
+// other is then something like the date of a sign-up, and what it tells about the labels is true.
+func (d *Detector) Overrules(other *Detector) bool {
+	return d.equalLag > 0 && d.span() > 0 && d.equalLag < other.suspect.gap/2
+}
+
+// span returns the time from the earliest example to the latest one.
+func (d *Detector) span() (span float64) {
+	for group, n := range d.counts {
+		if n > 0 {
+			span = max(span, d.latest[group]-d.earliest)
+		}
+	}
+	return span
+}
+
+// frontier is the latest time of the examples before the present call. Its order within a call means nothing. It is only that of
+// this block and the last one, so a wrong clock does no lasting harm.
+type frontier struct {
+	blocks     [2]float64 // the latest times of this block and of the last one
+	beforeCall float64
+	size, left float64 // of the present call; size is 0 before the first example
+}
+
+// lag returns how far an example is behind the frontier.
+func (f *frontier) lag(row Row) float64 {
+	if f.size == 0 {
+		f.blocks = [2]float64{row.Time, row.Time}
+	}
+
+	size := float64(max(row.Batch, 1))
+	if f.left <= 0 || size != f.size {
+		f.beforeCall = max(f.blocks[0], f.blocks[1])
+		f.size, f.left = size, size
+	}
+	f.left--
+	f.blocks[0] = max(f.blocks[0], row.Time)
+	return max(f.beforeCall-row.Time, 0)
+}
+
+// endBlock forgets the times before the block that ends.
+func (f *frontier) endBlock() { f.blocks = [2]float64{-longAgo, f.blocks[0]} }
+
+// longAgo precedes all times.
+const longAgo = 1e20
+
+func (d *Detector) numbers() []*float64 {
+	t, f, s := &d.tail, &d.frontier, &d.suspect
+	all := []*float64{
+		&d.rows, &d.earliest, &d.equalLag, &d.block.rows,
+		&t.major, &t.rows, &t.since, &t.first, &t.last,
+		&f.blocks[0], &f.blocks[1], &f.beforeCall, &f.size, &f.left,
+		&s.gap, &s.quickTime,
+	}
+	for group := range groups {
+		g := &d.block.groups[group]
+		all = append(all, &d.counts[group], &d.latest[group], &g.rows, &g.time, &g.lag, &g.squares, &g.before, &g.expected)
+	}
+	return all
+}
+
+// Append appends the detector as an array of numbers.
+func (d *Detector) Append(b []byte) []byte { return flat.AppendFields(b, d.numbers()) }
+
+// Read reads what Append wrote.
+func Read(from *mpack.Decoder) (d Detector) {
+	flat.ReadFields(from, d.numbers(), math.MaxFloat64)
+	flat.Require(from, 0 <= d.tail.major && d.tail.major < groups)
+	return d
+}
