@@ -21,7 +21,7 @@ import (
 // watchedMethods are the query methods whose data are compared with the training examples to detect skew. Searches for
 // similar rows are left out, because their data may contain only some of the keys.
 var watchedMethods = []string{
-	"classify", "estimate", "predict", "calc_score", "choose", "choose_among",
+	"classify", "estimate", "estimate_quantiles", "predict", "calc_score", "choose", "choose_among",
 	"get_nearest_cluster", "get_nearest_center", "get_nearest_members", "get_nearest_members_light",
 }
 

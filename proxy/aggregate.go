@@ -26,6 +26,8 @@ func aggregateResults(out []byte, how service.Aggregation, results [][]byte) ([]
 		return mergeMaps(out, results)
 	case service.Evaluate:
 		return evaluation.Merge(out, results)
+	case service.Pool:
+		return evaluation.MergeThresholds(out, results)
 	default:
 		return append(out, results[0]...), nil
 	}

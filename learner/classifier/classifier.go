@@ -11,6 +11,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/fv"
 	"github.com/jubatus/jubatus-go/learner/internal/base/waiting"
 	"github.com/jubatus/jubatus-go/learner/internal/features/columns"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/calibration"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/lists"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/neural"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/prequential"
@@ -127,6 +128,7 @@ func (c Classifier) Handlers() map[string]engine.Handler {
 		"get_columns":    engine.Append0(c.Converter.AppendColumns),
 		"get_example":    columns.ExampleHandler(c.Converter.State()),
 		"get_evaluation": c.quality.answers().Handler(),
+		"get_thresholds": calibration.Refuse,
 		"clear":          c.clear,
 	}
 	if isAdaptive && a.unlearner == nil {

@@ -10,6 +10,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/evaluation"
 	"github.com/jubatus/jubatus-go/learner/internal/base/waiting"
 	"github.com/jubatus/jubatus-go/learner/internal/features/columns"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/calibration"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/prequential"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/rows"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/skew"
@@ -21,17 +22,19 @@ import (
 
 // stackedEngine is a classifier with edition 3 of the method adaptive, which reads rows without a converter.
 type stackedEngine struct {
-	engine.Parts  // [model, counts], preceded by the unlearner if there is one
-	model         *stacked.Model
-	counts        *shared.Counts
-	mixables      []engine.Mixable
-	unlearner     unlearner.Unlearner  // nil for none
-	maxLabels     int                  // of the unlearner
-	limit         labelLimit           // applies without an unlearner
-	probabilities bool                 // whether scores are probabilities
-	quality       *prequential.Answers // nil if evaluation is off
-	handlers      rows.Handlers[[]byte, stacked.Scratch]
-	trainer       rows.Trainer[[]byte, stacked.Scratch]
+	calibration.Model // [model, counts], preceded by the unlearner if there is one
+	model             *stacked.Model
+	counts            *shared.Counts
+	mixables          []engine.Mixable
+	unlearner         unlearner.Unlearner    // nil for none
+	maxLabels         int                    // of the unlearner
+	limit             labelLimit             // applies without an unlearner
+	probabilities     bool                   // whether scores are probabilities
+	quality           *prequential.Answers   // nil if evaluation is off
+	thresholds        calibration.Thresholds // stays as it is if evaluation is off
+	answer            calibration.Answer     // memory for remember
+	handlers          rows.Handlers[[]byte, stacked.Scratch]
+	trainer           rows.Trainer[[]byte, stacked.Scratch]
 }
 
 func newStacked(cfg *config.Value, evaluate bool, store *waiting.Store, env engine.Env) (engine.Engine, error) {
@@ -69,13 +72,16 @@ func newStacked(cfg *config.Value, evaluate bool, store *waiting.Store, env engi
 	if evaluate {
 		e.quality = prequential.NewAnswers(env)
 		e.quality.CountsFrom(e.counts.AppendAll)
+		e.quality.Thresholds = &e.thresholds
 		e.handlers.Evaluation = e.quality
 	}
-	e.Parts, e.mixables = unlearner.Parts(e.unlearner, e.model, e.counts), append(e.model.Mixables(), e.counts)
+	e.Parts, e.Record = unlearner.Parts(e.unlearner, e.model, e.counts), &e.thresholds
+	e.mixables = append(e.model.Mixables(), e.counts, &e.thresholds)
 	e.handlers.Declarations, e.handlers.Head, e.handlers.Pending = options.Declarations, (*mpack.Reader).Raw, store
 	e.trainer.Learn = e.train
 	e.trainer.AnswerAndLearn = e.answerAndLearn
 	e.trainer.Preview = e.preview
+	e.trainer.Note = e.thresholds.AddEncoded
 	e.trainer.Check = e.model.Check
 	e.trainer.OneByOne = env.Predicted != nil
 	return e, nil
@@ -99,6 +105,7 @@ func (e *stackedEngine) Handlers() map[string]engine.Handler {
 		"get_columns":    columns.Handler(e.model.AppendColumns),
 		"get_example":    engine.Append0(e.model.AppendMedians),
 		"get_evaluation": e.quality.Handler(),
+		"get_thresholds": engine.Append1(e.getThresholds),
 		"clear":          engine.Do0(e.clear),
 	}
 	if e.unlearner == nil {
@@ -132,6 +139,7 @@ func (e *stackedEngine) train(label []byte, row *rows.Row, s *stacked.Scratch, b
 		if x := e.judge(label, s); e.quality.Add(label, x) {
 			e.keepMistake(label, x, row)
 		}
+		e.remember(label, row, s.Scores, e.model.Label)
 	}
 	e.learn(label, row, s)
 	return nil
@@ -152,6 +160,7 @@ func (e *stackedEngine) answerAndLearn(label []byte, row *rows.Row, s *stacked.S
 	if best := prequential.Best(s.Scores); best >= 0 {
 		answer.Label = e.model.Label(best)
 	}
+	e.remember(label, row, s.Scores, e.model.Label)
 	e.learn(label, row, s)
 	return answer, nil
 }
@@ -164,6 +173,7 @@ func (e *stackedEngine) preview(b *prequential.Batch, label []byte, row *rows.Ro
 	if x := e.judge(label, s); e.quality.Hold(b, label, x) {
 		e.keepMistake(label, x, row)
 	}
+	e.note(b, label, row, s)
 }
 
 // begin admits and answers an example that is learned next. shown is as for stacked.Model.Begin.
@@ -244,7 +254,8 @@ func (e *stackedEngine) probability(scores []float64, best int) float64 {
 func (e *stackedEngine) learnLater(out, label, stored []byte, row *rows.Row, s *stacked.Scratch) ([]byte, error) {
 	earlier := prequential.ReadPrediction(stored)
 	row.Memo = earlier.Extra
-	x := new(scoreList).judge(earlier.Answer, label, scoreScale{probabilities: e.probabilities, factor: 1})
+	var given scoreList
+	x := given.judge(earlier.Answer, label, scoreScale{probabilities: e.probabilities, factor: 1})
 	if row.Weight > 0 {
 		if err := e.begin(label, row, s, false); err != nil {
 			return nil, err
@@ -252,6 +263,7 @@ func (e *stackedEngine) learnLater(out, label, stored []byte, row *rows.Row, s *
 		if e.quality != nil && e.quality.AddLate(label, x, earlier.Guess) {
 			e.keepMistake(label, x, row)
 		}
+		e.remember(label, row, given.scores, func(place int) string { return string(given.labels[place]) })
 		e.learn(label, row, s)
 	}
 	return mpack.AppendBool(out, x.Right), nil
@@ -278,6 +290,7 @@ func (e *stackedEngine) setLabel(label []byte) (isNew bool, err error) {
 
 // forget removes a label and reports whether it existed.
 func (e *stackedEngine) forget(label []byte) bool {
+	e.thresholds.Delete(label)
 	ok := e.model.DeleteLabel(label)
 	return e.counts.Delete(label) || ok
 }
@@ -292,6 +305,7 @@ func (e *stackedEngine) deleteLabel(label []byte) (existed bool, err error) {
 func (e *stackedEngine) clear() (bool, error) {
 	e.model.Clear()
 	e.counts.Clear()
+	e.thresholds.Clear()
 	e.quality.Clear()
 	e.handlers.Pending.Clear()
 	if e.unlearner != nil {

@@ -27,6 +27,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/engines"
+	"github.com/jubatus/jubatus-go/learner/evaluation"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/client"
 )
@@ -106,6 +107,14 @@ func (m *model) Settle() {
 	if e, ok := m.engine.(interface{ Settle() }); ok {
 		e.Settle()
 	}
+}
+
+// Test implements evaluation.Tester. An engine without quantiles has no ranges.
+func (m *model) Test(pairs []evaluation.Pair) evaluation.Coverage {
+	if e, ok := m.engine.(evaluation.Tester); ok {
+		return e.Test(pairs)
+	}
+	return evaluation.Coverage{}
 }
 
 // Close implements client.Transport.

@@ -14,6 +14,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/fv"
 	"github.com/jubatus/jubatus-go/learner/internal/base/waiting"
 	"github.com/jubatus/jubatus-go/learner/internal/features/columns"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/calibration"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/lists"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/neural"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/prequential"
@@ -103,15 +104,16 @@ func (e Regression) Handlers() map[string]engine.Handler {
 		trainer.Evaluation = e.quality
 	}
 	return map[string]engine.Handler{
-		"train":          lists.Train(trainer),
-		"estimate":       vectors.Ask(e.Converter.Convert, e.appendEstimate),
-		"predict":        vectors.Predict(e.pending, e.Converter.Convert, e.predict, appendPrediction),
-		"label":          vectors.LearnLater(e.pending, readTarget, e.Converter.ConvertUpdate, e.learnLater),
-		"explain":        vectors.AskOne(e.Converter.Convert, e.explain),
-		"get_columns":    engine.Append0(e.Converter.AppendColumns),
-		"get_example":    columns.ExampleHandler(e.Converter.State()),
-		"get_evaluation": e.quality.Handler(),
-		"clear":          e.clear,
+		"train":              lists.Train(trainer),
+		"estimate":           vectors.Ask(e.Converter.Convert, e.appendEstimate),
+		"predict":            vectors.Predict(e.pending, e.Converter.Convert, e.predict, appendPrediction),
+		"label":              vectors.LearnLater(e.pending, readTarget, e.Converter.ConvertUpdate, e.learnLater),
+		"explain":            vectors.AskOne(e.Converter.Convert, e.explain),
+		"get_columns":        engine.Append0(e.Converter.AppendColumns),
+		"get_example":        columns.ExampleHandler(e.Converter.State()),
+		"get_evaluation":     e.quality.Handler(),
+		"estimate_quantiles": calibration.Refuse,
+		"clear":              e.clear,
 	}
 }
 
@@ -164,7 +166,7 @@ func appendPrediction(out []byte, id string, stored []byte) []byte {
 func readEstimate(p prequential.Prediction) (prequential.Estimate, error) {
 	r := mpack.NewReader(p.Answer)
 	value, err := r.Float64()
-	return prequential.Estimate{Value: value, None: math.IsNaN(value)}, err
+	return prequential.Estimate{Value: value, None: math.IsNaN(value), Range: p.Range}, err
 }
 
 // learnLater handles the method label: it evaluates an earlier estimate and

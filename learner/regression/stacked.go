@@ -11,6 +11,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/finite"
 	"github.com/jubatus/jubatus-go/learner/internal/base/waiting"
 	"github.com/jubatus/jubatus-go/learner/internal/features/columns"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/calibration"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/prequential"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/rows"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/skew"
@@ -20,12 +21,13 @@ import (
 
 // stackedEngine is a regression with edition 3 of the method adaptive, which reads rows without a converter.
 type stackedEngine struct {
-	engine.Parts // [model]
-	model        *stacked.Model
-	mixables     []engine.Mixable
-	quality      *prequential.Values // nil if evaluation is off
-	handlers     rows.Handlers[float64, stacked.Scratch]
-	trainer      rows.Trainer[float64, stacked.Scratch]
+	calibration.Model // [model]
+	model             *stacked.Model
+	mixables          []engine.Mixable
+	quality           *prequential.Values // nil if evaluation is off
+	errors            calibration.Errors  // stays as it is if evaluation is off
+	handlers          rows.Handlers[float64, stacked.Scratch]
+	trainer           rows.Trainer[float64, stacked.Scratch]
 }
 
 func newStacked(cfg *config.Value, evaluate bool, store *waiting.Store, env engine.Env) (engine.Engine, error) {
@@ -35,7 +37,8 @@ func newStacked(cfg *config.Value, evaluate bool, store *waiting.Store, env engi
 	}
 	options.Regression = true
 	e := &stackedEngine{model: stacked.New(options)}
-	e.Parts, e.mixables = (engine.Parts{e.model}), e.model.Mixables()
+	e.Parts, e.Record = (engine.Parts{e.model}), &e.errors
+	e.mixables = append(e.model.Mixables(), &e.errors)
 	if evaluate {
 		e.quality = prequential.NewValues(env)
 		e.handlers.Evaluation = e.quality
@@ -44,6 +47,7 @@ func newStacked(cfg *config.Value, evaluate bool, store *waiting.Store, env engi
 	e.trainer.Learn = e.train
 	e.trainer.AnswerAndLearn = e.answerAndLearn
 	e.trainer.Preview = e.preview
+	e.trainer.Note = e.errors.AddEncoded
 	e.trainer.Check = e.model.Check
 	e.trainer.OneByOne = env.Predicted != nil
 	return e, nil
@@ -56,15 +60,16 @@ func (e *stackedEngine) Waiting() *waiting.Store { return e.handlers.Pending }
 func (e *stackedEngine) Handlers() map[string]engine.Handler {
 	h := &e.handlers
 	return map[string]engine.Handler{
-		"train":          h.Train(e.trainer),
-		"estimate":       h.Ask(e.estimate),
-		"predict":        h.Predict(e.predict, appendPrediction),
-		"label":          h.Label(e.learnLater),
-		"explain":        h.AskOne(e.explain),
-		"get_columns":    columns.Handler(e.model.AppendColumns),
-		"get_example":    engine.Append0(e.model.AppendMedians),
-		"get_evaluation": e.quality.Handler(),
-		"clear":          engine.Do0(e.clear),
+		"train":              h.Train(e.trainer),
+		"estimate":           h.Ask(e.estimate),
+		"estimate_quantiles": e.estimateQuantiles,
+		"predict":            h.Predict(e.predict, appendPrediction),
+		"label":              h.Label(e.learnLater),
+		"explain":            h.AskOne(e.explain),
+		"get_columns":        columns.Handler(e.model.AppendColumns),
+		"get_example":        engine.Append0(e.model.AppendMedians),
+		"get_evaluation":     e.quality.Handler(),
+		"clear":              engine.Do0(e.clear),
 	}
 }
 
@@ -74,8 +79,12 @@ func (e *stackedEngine) train(target float64, row *rows.Row, s *stacked.Scratch,
 	if err := e.model.Begin(row, s, evaluated); err != nil {
 		return err
 	}
-	if evaluated && e.quality.Add(target, e.answer(s)) {
-		e.keepMistake(target, s.Scores[0], row)
+	if evaluated {
+		x := e.withRange(e.answer(s))
+		if e.quality.Add(target, x) {
+			e.keepMistake(target, x.Value, row)
+		}
+		e.remember(target, x)
 	}
 	e.model.LearnValue(row, s, target)
 	return nil
@@ -94,14 +103,22 @@ func (e *stackedEngine) answerAndLearn(target float64, row *rows.Row, s *stacked
 		return typed.Value{}, err
 	}
 	answer := typed.Value{Number: s.Scores[0]}
+	e.remember(target, e.answer(s))
 	e.model.LearnValue(row, s, target)
 	return answer, nil
 }
 
 // preview answers an example of a batch. If the model refuses it, train will, too.
 func (e *stackedEngine) preview(b *prequential.Batch, target float64, row *rows.Row, s *stacked.Scratch) {
-	if e.model.Ask(row, s) == nil && e.quality.Hold(b, target, e.answer(s)) {
-		e.keepMistake(target, s.Scores[0], row)
+	if e.model.Ask(row, s) != nil {
+		return
+	}
+	x := e.withRange(e.answer(s))
+	if e.quality.Hold(b, target, x) {
+		e.keepMistake(target, x.Value, row)
+	}
+	if !x.None {
+		b.Notes = calibration.Pair{Estimate: x.Value, Target: target}.Append(b.Notes)
 	}
 }
 
@@ -130,10 +147,14 @@ func (e *stackedEngine) predict(out []byte, row *rows.Row, s *stacked.Scratch) (
 	}
 	x := e.answer(s)
 	if x.None || s.Unknown {
-		x.Value = math.NaN()
+		x = prequential.Estimate{Value: math.NaN(), None: true}
 	}
 	out = e.quality.Guess().Append(mpack.AppendFloat64(out, x.Value))
-	return mpack.AppendRaw(out, memo), nil
+	out = mpack.AppendRaw(out, memo)
+	if r := e.withRange(x).Range; r.Known {
+		out = mpack.AppendFloat64(mpack.AppendFloat64(out, r.Low), r.High)
+	}
+	return out, nil
 }
 
 // learnLater handles the method label.
@@ -159,6 +180,7 @@ func (e *stackedEngine) learnLater(out []byte, target float64, stored []byte, ro
 		if e.quality != nil && e.quality.AddLate(target, x, earlier.Guess) {
 			e.keepMistake(target, x.Value, row)
 		}
+		e.remember(target, x)
 		e.model.LearnValue(row, s, target)
 	}
 	return mpack.AppendFloat64(out, target-x.Value), nil
@@ -175,6 +197,7 @@ func (e *stackedEngine) explain(out []byte, row *rows.Row, s *stacked.Scratch) (
 
 func (e *stackedEngine) clear() (bool, error) {
 	e.model.Clear()
+	e.errors.Clear()
 	e.quality.Clear()
 	e.handlers.Pending.Clear()
 	return true, nil

@@ -56,6 +56,7 @@ const (
 	AllOr                       // logical or
 	Merge                       // union of maps, later answers override
 	Evaluate                    // sum of evaluations, see package evaluation
+	Pool                        // thresholds for the answers of all servers, see package evaluation
 )
 
 // Field is an argument, a result or a member of a struct.

@@ -107,6 +107,14 @@ func newGetEvaluationMethod(doc, typ string) Method {
 	return m
 }
 
+// pooledRead returns a method that only reads, and that proxies send to all servers. The proxy pools the thresholds that
+// the servers return.
+func pooledRead(name, doc string, a argSpecs, r resultSpec) Method {
+	m := anyServerRead(name, doc, a, r)
+	m.Routing, m.Aggregation = Broadcast, Pool
+	return m
+}
+
 // writeRoutedByID returns a method that updates the model on the server that issued the id in its first argument.
 func writeRoutedByID(name, doc string, a argSpecs, r resultSpec) Method {
 	m := anyServerWrite(name, doc, a, r)

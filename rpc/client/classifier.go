@@ -72,6 +72,16 @@ func (s Classifier) GetEvaluation(ctx context.Context) (evaluation ClassifierEva
 	return call(ctx, s.Common, "get_evaluation", always, s.encoder(0), (*decoder).classifierEvaluation)
 }
 
+// GetThresholds returns how good it would have been to choose a label from each probability on.
+//
+//   - label: the label
+//   - thresholds: the thresholds in ascending order; none if no recent example has the label
+func (s Classifier) GetThresholds(ctx context.Context, label string) (thresholds []Threshold, err error) {
+	e := s.encoder(1)
+	e.string(label)
+	return call(ctx, s.Common, "get_thresholds", always, e, func(d *decoder) []Threshold { return decodeList(d, (*decoder).threshold) })
+}
+
 // GetColumns returns what the keys of the data mean to the model; needs edition 2 or later.
 //
 //   - columns: the columns in the order of their keys

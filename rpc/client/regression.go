@@ -31,6 +31,20 @@ func (s Regression) Estimate(ctx context.Context, estimateData ...Datum) (values
 	return call(ctx, s.Common, "estimate", always, e, func(d *decoder) []float64 { return decodeList(d, (*decoder).Float64) })
 }
 
+// EstimateQuantiles predicts quantiles of the value of each datum, from the errors of recent predictions.
+//
+//   - data: the data
+//   - levels: up to 100 numbers between 0 and 1, such as 0.05 and 0.95
+//   - quantiles: for each datum and level, the number that the value stays below with that probability
+func (s Regression) EstimateQuantiles(ctx context.Context, data []Datum, levels ...float64) (quantiles [][]float64, err error) {
+	e := s.encoder(2)
+	encodeList(e, data, (*encoder).datum)
+	encodeList(e, levels, (*encoder).double)
+	return call(ctx, s.Common, "estimate_quantiles", always, e, func(d *decoder) [][]float64 {
+		return decodeList(d, func(d *decoder) []float64 { return decodeList(d, (*decoder).Float64) })
+	})
+}
+
 // Predict predicts a value that will be known later, and keeps the datum for the method label.
 //
 //   - data: the datum

@@ -188,6 +188,25 @@ func (d *decoder) labelQuality() (v LabelQuality) {
 	return v
 }
 
+// Threshold is the recent examples for which a label had at least some probability.
+type Threshold struct {
+	Probability float64 // that probability
+	Share       float64 // their share of all examples
+	Precision   float64 // the share of them that had the label
+	Recall      float64 // their share of the examples that had the label
+	Examples    float64 // how many they are; earlier ones count less
+}
+
+func (d *decoder) threshold() (v Threshold) {
+	d.ArrayOf(5)
+	v.Probability = d.Float64()
+	v.Share = d.Float64()
+	v.Precision = d.Float64()
+	v.Recall = d.Float64()
+	v.Examples = d.Float64()
+	return v
+}
+
 // Confusion is a label that was mistaken for another one.
 type Confusion struct {
 	Label  string // the right label

@@ -139,6 +139,8 @@ func aggregation(m *service.Method) string {
 		return "whether any answers true"
 	case service.Merge:
 		return "the union of their maps"
+	case service.Pool:
+		return "the thresholds for the answers of all"
 	case service.Evaluate:
 		return "the evaluation of all their examples"
 	}

@@ -28,8 +28,9 @@ func AskForLatest(params []byte) []byte {
 		return params
 	}
 
-	b := mpack.AppendRaw(mpack.AppendArrayHeader(nil, 3), cluster)
+	b := mpack.AppendRaw(mpack.AppendArrayHeader(nil, 4), cluster)
 	b = mpack.AppendBool(b, Wanted(r, 0))
+	b = mpack.AppendBool(b, WantsAveragePrecision(r))
 	return append(b, latestRequest...)
 }
 

@@ -27,6 +27,10 @@ var fields = map[string][]service.Field{
 		Name: "reasons", Type: &service.Type{Kind: service.List, Elem: &service.Type{Kind: service.Struct, Name: "outlier_reason"}},
 		Doc: "Why it had this score, as from explain; only with tails.",
 	}},
+	"label_quality": {{
+		Name: "average_precision", Type: double,
+		Doc: "The mean precision over the label's recent thresholds; only if it has any, and not in last_500.",
+	}},
 	"classifier_evaluation": classifierBaselines,
 	"classifier_window":     classifierBaselines,
 	"regression_evaluation": regressionBaselines,

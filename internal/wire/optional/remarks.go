@@ -28,13 +28,17 @@ func All(name string) []service.Field { return slices.Concat(fields[name], remar
 // Flags returns how often a call of a method must have true as a surplus argument to get all fields of the result.
 func Flags(m *service.Method) int {
 	switch name := structOf(m).Name; {
-	case remarks[name] != nil:
+	case remarks[name] != nil, name == "classifier_evaluation":
 		return 2
 	case fields[name] != nil:
 		return 1
 	}
 	return 0
 }
+
+// WantsAveragePrecision reports whether the arguments of get_evaluation ask for that field. It takes a second true, because
+// the clients and proxies of release 1.9.0 send the first one, and refuse the field.
+func WantsAveragePrecision(args mpack.Reader) bool { return WantsRemarks(args, 0) }
 
 // WantsRemarks reports whether the arguments of a method that takes n ask for remarks.
 func WantsRemarks(args mpack.Reader, n int) bool { return Wanted(args, n) && Wanted(args, n+1) }

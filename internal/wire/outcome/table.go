@@ -111,6 +111,8 @@ var (
 	NoItemColumns = define(failed, `the method "items" has no columns`)
 	NoContexts    = define(failed, `only the method "adaptive" knows contexts`)
 	UnknownKeys   = define(failed, "no key of the datum is known")
+	TooFewErrors  = define(failed, "the model knows too few of its errors for quantiles")
+	NotCalibrated = define(failed, `thresholds and quantiles need edition 3 of the method "adaptive", without a converter`)
 	NoPrediction  = define(failed, "there is no prediction with this id")
 	NoChoice      = define(failed, "there is no open choice with this id")
 	NotComparable = define(failed, "this server has another model")

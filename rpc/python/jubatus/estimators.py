@@ -359,11 +359,11 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
                     self._set_fitted()  # the caller may continue with the remaining rows
                 raise
 
-    def _ask(self, method: str, X: Any, convert: Callable[[list[Any]], Any]) -> Any:
-        """Returns an array with the answers, given the function that returns it for the result of a call."""
+    def _ask(self, method: str, X: Any, convert: Callable[[list[Any]], Any], *further: Any) -> Any:
+        """Returns an array with the answers, given the function that returns it for the result of a call, and further arguments."""
         data = _first_argument(method, self._columns.data(_table(X), False, self._key))
         with self._learned_forms():
-            answers = _chunks.answers(self._client().jubatus_client._beginner(method), data, convert)
+            answers = _chunks.answers(self._client().jubatus_client._beginner(method, *further), data, convert)
         return _numpy.concatenate(answers)
 
     def _client(self) -> Any:
@@ -526,3 +526,14 @@ class JubatusRegressor(_base.RegressorMixin, _Estimator):  # type: ignore[misc]
     def predict(self, X: Any) -> Any:
         """Returns the estimate for each row."""
         return self._fitted(JubatusRegressor)._ask("estimate", X, lambda answers: _numpy.array(answers, dtype=float))
+
+    def predict_quantiles(self, X: Any, levels: Any = (0.05, 0.95)) -> Any:
+        """Returns an array with a row for each row of X, and the target's quantile for each level, from the model's latest errors."""
+        wanted = [float(level) for level in _numpy.ravel(levels)]
+        if not wanted or not all(0 < level < 1 for level in wanted):
+            raise ValueError("levels must be above 0 and below 1, such as [0.05, 0.95], but they are %r" % wanted)
+
+        def convert(answers: list[Any]) -> Any:
+            return _numpy.array(answers, dtype=float).reshape(-1, len(wanted))
+
+        return self._fitted(JubatusRegressor)._ask("estimate_quantiles", X, convert, wanted)

@@ -34,9 +34,13 @@ func thresholdFlag() cli.Flag {
 	}
 }
 
-// checkScoring refuses the options of an anomaly detector for other models.
+// checkScoring refuses the options of one type of model for the others.
 func checkScoring(c *cli.Context, m *estimator.Model) error {
 	switch {
+	case m.Type != "classifier" && c.IsSet("probability"):
+		return errors.New("--probability is for a classifier")
+	case m.Type != "regression" && c.IsSet("quantiles"):
+		return errors.New("--quantiles is for a regression")
 	case m.Type != "anomaly" && (c.Bool("explain") || c.Bool("learn")):
 		return errors.New("--explain and --learn are for an anomaly detector")
 	case m.Type != "anomaly" && c.Bool("row_by_row"):

@@ -1,13 +1,34 @@
 package predict
 
 import (
+	"errors"
 	"fmt"
+	"slices"
+
+	"github.com/urfave/cli/v2"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/estimator"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
 )
 
-// labelNames returns the names of the columns with a classifier's answer, and with its best labels for --top.
+// chooseLabels sets the labels of --probability.
+func chooseLabels(c *cli.Context, m *estimator.Model, k *examples.Knowledge) error {
+	m.Chosen = c.StringSlice("probability")
+	for i, label := range m.Chosen {
+		switch {
+		case !k.Probabilities && !k.LogOdds:
+			return errors.New(`--probability needs the method "adaptive" in edition 2 or later; other models have only scores`)
+		case !slices.Contains(k.Labels, label):
+			return fmt.Errorf("--probability: the model has no label %q. It has %s", label, display.Some(k.Labels))
+		case slices.Contains(m.Chosen[:i], label):
+			return fmt.Errorf("--probability has the label %q twice", label)
+		}
+	}
+	return nil
+}
+
+// labelNames returns the names of the columns with a classifier's answer, with its best labels for --top, and for --probability.
 func (p *prediction) labelNames() []string {
 	figure := "score"
 	if p.known.Probabilities || p.known.LogOdds {
@@ -18,10 +39,13 @@ func (p *prediction) labelNames() []string {
 	for rank := 1; rank <= p.model.Top; rank++ {
 		names = append(names, fmt.Sprint("label_", rank), fmt.Sprint(figure, "_", rank))
 	}
+	for _, label := range p.model.Chosen {
+		names = append(names, "probability_of_"+label)
+	}
 	return names
 }
 
-// labelValues returns the values of these columns. The last ones are empty if the model has fewer labels.
+// labelValues returns the values of these columns. Those for --top are empty if the model has fewer labels.
 func (p *prediction) labelValues(a estimator.Answer) []any {
 	values := p.appendLabel(make([]any, 0, 2+2*p.model.Top), a)
 	for _, ranked := range a.Ranking {
@@ -30,12 +54,20 @@ func (p *prediction) labelValues(a estimator.Answer) []any {
 	for range p.model.Top - len(a.Ranking) {
 		values = append(values, "", "")
 	}
+	for _, chosen := range a.Chosen {
+		values = append(values, p.figure(chosen))
+	}
 	return values
 }
 
 func (p *prediction) appendLabel(values []any, a estimator.Answer) []any {
+	return append(values, a.Label, p.figure(a))
+}
+
+// figure returns the probability of an answer, or its score if the model has no probabilities.
+func (p *prediction) figure(a estimator.Answer) float64 {
 	if p.known.LogOdds {
-		return append(values, a.Label, display.Round(a.Share))
+		return display.Round(a.Share)
 	}
-	return append(values, a.Label, display.Round(a.Value))
+	return display.Round(a.Value)
 }

@@ -91,6 +91,8 @@ type Answer struct {
 	Share float64 // the softmax of that score, with the model's factor
 
 	Ranking   []Answer          // of a classifier: its Model.Top best labels, the best first
+	Chosen    []Answer          // of a classifier: those for Model.Chosen
+	Quantiles []float64         // of a regression: those for Model.Levels
 	Neighbors []client.RowScore // with their distances, the nearest first
 }
 
@@ -112,21 +114,11 @@ func (m *Model) Answers(ctx context.Context, batch []examples.Example) ([]Answer
 	case "regression":
 		method = "estimate"
 	}
-	params := mpack.AppendArrayHeader(make([]byte, 0, 16+len(m.name)+room(batch)), 2)
-	params = mpack.AppendArrayHeader(mpack.AppendRaw(params, m.name), len(batch))
-	for i := range batch {
-		params = append(params, batch[i].Datum...)
-	}
-	result, err := m.Transport().Call(ctx, method, params, true)
+	d, err := m.ask(ctx, method, batch, nil)
 	if err != nil {
 		return nil, err
 	}
-	r := mpack.NewReader(result)
-	d := mpack.Decode(&r)
-	if d.Array() != len(batch) {
-		return nil, errWrongNumber
-	}
-	all, best := make([]Answer, len(batch)), bestLabel{factor: m.factor.get(), top: m.Top}
+	all, best := make([]Answer, len(batch)), bestLabel{factor: m.factor.get(), top: m.Top, chosen: m.Chosen}
 	for i := range all {
 		if m.Type == "regression" {
 			all[i].Value = d.Float64()
@@ -134,13 +126,44 @@ func (m *Model) Answers(ctx context.Context, batch []examples.Example) ([]Answer
 			all[i] = best.read(d)
 		}
 	}
-	return all, d.Err()
+	if d.Err() != nil || len(m.Levels) == 0 {
+		return all, d.Err()
+	}
+	if err := m.addQuantiles(ctx, batch, all); err != nil {
+		return nil, err
+	}
+	return all, nil
+}
+
+// ask calls a method with the data of some examples and an encoded further argument, which may be nil. The decoder reads
+// the answers.
+func (m *Model) ask(ctx context.Context, method string, batch []examples.Example, further []byte) (*mpack.Decoder, error) {
+	arguments := 2
+	if further != nil {
+		arguments++
+	}
+	params := mpack.AppendArrayHeader(make([]byte, 0, 16+len(m.name)+room(batch)), arguments)
+	params = mpack.AppendArrayHeader(mpack.AppendRaw(params, m.name), len(batch))
+	for i := range batch {
+		params = append(params, batch[i].Datum...)
+	}
+
+	result, err := m.Transport().Call(ctx, method, append(params, further...), true)
+	if err != nil {
+		return nil, err
+	}
+	d := mpack.Decode(new(mpack.NewReader(result)))
+	if d.Array() != len(batch) {
+		return nil, errWrongNumber
+	}
+	return d, nil
 }
 
 // bestLabel finds the answers in the result of classify.
 type bestLabel struct {
 	factor         float64
 	top            int // the length of a ranking
+	chosen         []string
 	labels         [][]byte
 	scores, scaled []float64
 }
@@ -166,6 +189,13 @@ func (b *bestLabel) read(d *mpack.Decoder) Answer {
 	answer := Answer{Label: string(b.labels[best]), Value: b.scores[best], Share: math.Exp(-loss)}
 	if b.top > 0 {
 		answer.Ranking = b.rank(best, answer.Share)
+	}
+	for _, label := range b.chosen {
+		one := Answer{Label: label}
+		if i := slices.IndexFunc(b.labels, func(name []byte) bool { return string(name) == label }); i >= 0 {
+			one.Value, one.Share = b.scores[i], answer.Share*math.Exp(b.scaled[i]-b.scaled[best])
+		}
+		answer.Chosen = append(answer.Chosen, one)
 	}
 	return answer
 }

@@ -57,7 +57,9 @@ type Model struct {
 	times   map[string]*time.Location // the zones of the keys in which an anomaly detector looks for gaps; set by Knowledge
 
 	Scoring Scoring
-	Top     int // how many neighbors, or best labels, an Answer has
+	Top     int       // how many neighbors, or best labels, an Answer has
+	Chosen  []string  // the labels whose scores an Answer has, whatever their ranks
+	Levels  []float64 // of the quantiles that an Answer has
 
 	servers  int  // that share the calls
 	anyOrder bool // whether the model ignores the order of a datum's keys

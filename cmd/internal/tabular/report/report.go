@@ -52,12 +52,15 @@ type methodResult struct {
 
 	TotalShare *float64 `json:"total_share,omitempty"` // in the test; see score.Score.TotalShare
 
-	Labels []score.LabelResult `json:"labels,omitempty"` // in the test, if there is one
+	Labels []score.LabelResult `json:"labels,omitempty"`     // in the test, if there is one
+	Rare   *score.Rare         `json:"rare_label,omitempty"` // likewise
+
+	Within90 *float64 `json:"within_90,omitempty"` // how often the 90 % range was right in the test
 }
 
 // resultOf returns the result of a candidate with labels.
 func resultOf(c *training.Candidate) methodResult {
-	o := methodResult{Method: c.Method, Seconds: c.Seconds, Labels: c.Score().ByLabel()}
+	o := methodResult{Method: c.Method, Seconds: c.Seconds, Labels: c.Score().ByLabel(), Rare: c.Rare}
 	o.Learned, o.Baseline = c.Learned.Results()
 	if c.Tested != nil {
 		test, base := c.Tested.Results()
@@ -65,6 +68,9 @@ func resultOf(c *training.Candidate) methodResult {
 		if share, deviates := c.Tested.TotalShare(); deviates {
 			o.TotalShare = &share
 		}
+	}
+	if c.Coverage.Ranges > 0 {
+		o.Within90 = new(float64(c.Coverage.Right) / float64(c.Coverage.Ranges))
 	}
 	if c.Err != nil {
 		o.Error = c.Err.Error()
@@ -215,8 +221,11 @@ func (p *Report) evaluate(w io.Writer, candidates []*training.Candidate) {
 	}
 	counted := best.Score()
 	counted.WriteFigures(w, best.Tested == nil)
+	which := "the latest rows"
 	if best.Tested != nil {
+		which = "the test"
 		fmt.Fprintf(w, "This is for %s rows that were not learned.\n", display.Count(best.Tested.Rows))
+		score.WriteCoverage(w, best.Coverage)
 	} else {
 		fmt.Fprintln(w, "Every row was predicted before it was learned.")
 	}
@@ -227,6 +236,7 @@ func (p *Report) evaluate(w io.Writer, candidates []*training.Candidate) {
 		fmt.Fprintf(w, "That is no better than %s: the other columns say little about %s.\n", counted.Constant(), display.Cut(p.Label, 40))
 	}
 	counted.WriteLabels(w)
+	best.Rare.Write(w, which)
 }
 
 // compare shows a line for each method, and one for the baseline.

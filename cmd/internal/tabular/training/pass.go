@@ -16,13 +16,14 @@ import (
 
 // pass is one pass over the rows of a table. It predicts the label of every row, and may learn the row after that.
 type pass struct {
-	model     *estimator.Model
-	rows      *examples.Converter
-	score     *score.Score
-	step      func(rows int) // is called with the number of rows that were processed
-	limit     time.Duration  // ends the pass with an error; 0 for none
-	learn     bool
-	keepOrder bool // whether even the servers of a cluster get one batch after the other
+	model       *estimator.Model
+	rows        *examples.Converter
+	score       *score.Score
+	calibration *calibration   // nil unless it is a test
+	step        func(rows int) // is called with the number of rows that were processed
+	limit       time.Duration  // ends the pass with an error; 0 for none
+	learn       bool
+	keepOrder   bool // whether even the servers of a cluster get one batch after the other
 
 	began      time.Time
 	skipped    int // rows without a label
@@ -81,6 +82,7 @@ func (p *pass) learnPrepared(ctx context.Context, flow examples.Flow) error {
 func (p *pass) count(batch []examples.Example, answers []estimator.Answer, err error) error {
 	for i := 0; i < len(batch) && err == nil; i++ {
 		p.score.Add(batch[i].Truth, answers[i])
+		p.calibration.add(batch[i].Truth, answers[i])
 	}
 	p.step(p.score.Rows + p.skipped + p.weightless)
 	return err

@@ -30,7 +30,7 @@ func (p *pass) teach(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	e := evaluation{score: p.score, before: before}
+	e := serverScore{score: p.score, before: before}
 	batches := 0
 	err = p.rows.Process(flow, func(batch []examples.Example) (examples.Task, error) {
 		batch = p.usable(batch)
@@ -67,8 +67,8 @@ func (p *pass) teach(ctx context.Context) error {
 	return err
 }
 
-// evaluation adds to a score how good a server's answers were on average. These are the answers to all clients.
-type evaluation struct {
+// serverScore adds to a score how good a server's answers were on average. These are the answers to all clients.
+type serverScore struct {
 	score    *score.Score
 	unscored []examples.Truth
 	before   estimator.Totals
@@ -76,14 +76,14 @@ type evaluation struct {
 }
 
 // add adds examples that the server has learned.
-func (e *evaluation) add(batch []examples.Example) {
+func (e *serverScore) add(batch []examples.Example) {
 	for i := range batch {
 		e.unscored = append(e.unscored, batch[i].Truth)
 	}
 }
 
 // update scores the examples since the previous totals.
-func (e *evaluation) update(now estimator.Totals) {
+func (e *serverScore) update(now estimator.Totals) {
 	// Slow methods evaluate only some examples, and the sums of a cluster become smaller when a server ends.
 	added := estimator.Totals{Rows: now.Rows - e.before.Rows, Model: now.Model - e.before.Model, Off: now.Off - e.before.Off}
 	if added.Rows > 0 && added.Model >= 0 && added.Off >= 0 {

@@ -17,6 +17,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/score"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
 	"github.com/jubatus/jubatus-go/docs"
+	"github.com/jubatus/jubatus-go/learner/evaluation"
 	"github.com/jubatus/jubatus-go/learner/newmodel"
 )
 
@@ -51,6 +52,8 @@ type Candidate struct {
 	Sample                 outliergroup.Sample // of the rows that an anomaly detector has learned
 	Learned                *score.Score        // of every row before it was learned; nil for a model without labels
 	Tested                 *score.Score        // of the test; nil if there is none
+	Rare                   *score.Rare         // nil unless a classifier has a rare label
+	Coverage               evaluation.Coverage // of a regression's ranges in the test
 	Skipped, Weightless    int                 // rows without a label or an id, and with the weight 0
 	Warnings, TestWarnings []string
 	Err                    error // why the method is not comparable
@@ -123,6 +126,7 @@ func (r *Trainer) measure(ctx context.Context, c *Candidate, limit time.Duration
 	if s, ok := m.Transport().(interface{ Settle() }); ok && err == nil {
 		s.Settle()
 	}
+	calibration := beginCalibration(c)
 	known := &examples.Knowledge{}
 	if err == nil && r.Tests != nil && r.Tests.Format().Sparse() {
 		known, err = m.Knowledge(ctx)
@@ -133,7 +137,7 @@ func (r *Trainer) measure(ctx context.Context, c *Candidate, limit time.Duration
 		c.Tested = score.New(m.Type)
 		c.Tested.CompareWith(c.Learned.Usual())
 		r.Tests.Follow(r.Rows, c.Labels, known)
-		test := pass{model: m, rows: r.Tests, score: c.Tested, step: step, limit: limit}
+		test := pass{model: m, rows: r.Tests, score: c.Tested, calibration: calibration, step: step, limit: limit}
 		if err = test.run(ctx); err == nil && c.Tested.Rows == 0 {
 			err = r.Tests.Explain(errors.New("no row of the test has a label"))
 		}
@@ -141,6 +145,9 @@ func (r *Trainer) measure(ctx context.Context, c *Candidate, limit time.Duration
 		if r.Tests.Stopped != nil { // an interrupted test does not affect the model
 			c.Tested, err = nil, nil
 		}
+	}
+	if err == nil {
+		calibration.finish(ctx, c)
 	}
 	c.Seconds = time.Since(begin).Seconds()
 	return err

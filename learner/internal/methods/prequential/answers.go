@@ -8,6 +8,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/calibration"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/excerpt"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -35,6 +36,9 @@ type Answers struct {
 	history      history
 	shifts       uint64
 	appendCounts func([]byte) []byte // may be nil
+
+	// Thresholds has the average precisions. It may be nil.
+	Thresholds *calibration.Thresholds
 }
 
 // counts are how often a label was right, was the answer, and both.
@@ -74,7 +78,8 @@ func NewAnswers(env engine.Env) *Answers {
 func (a *Answers) Clear() {
 	if a != nil {
 		a.clear()
-		*a = Answers{progress: a.progress, appendCounts: a.appendCounts, numbers: map[string]uint32{}, confused: newMatrix()}
+		*a = Answers{progress: a.progress, appendCounts: a.appendCounts, Thresholds: a.Thresholds,
+			numbers: map[string]uint32{}, confused: newMatrix()}
 	}
 }
 
@@ -270,7 +275,13 @@ func (a *Answers) Append(b []byte) []byte { return answers.append(b, a.report())
 // Handler returns the handler of get_evaluation.
 func (a *Answers) Handler() engine.Handler { return answers.handler(a != nil, a) }
 
-func (a *Answers) report() *result { return a.result(a.part(), a.last(few), a.last(many)) }
+func (a *Answers) report() *result {
+	r := a.result(a.part(), a.last(few), a.last(many))
+	if a.Thresholds != nil {
+		r.precisions = a.Thresholds.AveragePrecisions()
+	}
+	return r
+}
 
 // Quality returns the figures for engine.Evaluated.
 func (a *Answers) Quality() []engine.Figure {

@@ -26,9 +26,14 @@ type baselines struct {
 	answered, unanswered float64
 	weights              float64
 
+	coverage coverage // of a regression
+
 	// A bandit sets only this field.
 	pulls pullSums
 }
+
+// coverage counts the 90 % ranges that were checked, and those that had the target.
+type coverage struct{ ranges, right float64 }
 
 // count counts an example. weight is the size of its stratum.
 func (b *baselines) count(answered bool, weight int32) {
@@ -49,6 +54,8 @@ func (b *baselines) add(o *baselines) {
 	b.unanswered += o.unanswered
 	b.answered += o.answered
 	b.weights += o.weights
+	b.coverage.ranges += o.coverage.ranges
+	b.coverage.right += o.coverage.right
 	b.pulls.add(o.pulls)
 	for i := range predictors {
 		b.first[i] += o.first[i]
@@ -75,7 +82,12 @@ func (k kind) appendBaselines(out []byte, b *baselines) []byte {
 		first, second = k.keys()
 	}
 
-	out = mpack.AppendMapHeader(out, 3+len(first)+len(second))
+	size := 3 + len(first) + len(second)
+	if b.coverage.ranges > 0 {
+		size += 2
+	}
+
+	out = mpack.AppendMapHeader(out, size)
 	put := func(key string, x float64) { out = mpack.AppendFloat64(mpack.AppendRaw(out, key), x) }
 	put("compared", b.compared)
 	for i, key := range first {
@@ -86,6 +98,10 @@ func (k kind) appendBaselines(out []byte, b *baselines) []byte {
 	}
 	put("unanswered", b.unanswered)
 	put("sample_size", b.sampleSize())
+	if c := b.coverage; c.ranges > 0 {
+		put("ranges", c.ranges)
+		put("within_90", c.right/c.ranges)
+	}
 	return out
 }
 
@@ -101,6 +117,7 @@ func (k kind) readBaselines(d *mpack.Decoder, examples uint64) baselines {
 	}
 
 	b := baselines{compared: field["compared"], unanswered: field["unanswered"]}
+	b.coverage = coverage{field["ranges"], field["within_90"] * field["ranges"]}
 	b.answered = float64(examples) - b.unanswered
 	if size := field["sample_size"]; size > 0 {
 		b.weights = b.answered * b.answered / size

@@ -29,6 +29,9 @@ type Evaluation[H any] interface {
 //  2. Ask lets the model answer one example of each. Nothing is recorded yet, so a shared lock suffices.
 //  3. Evaluation.Learned is called for each learned example, and records the answer of its stratum.
 type Batch struct {
+	// Notes has the answers for the model's own record of them, in its encoding. The model appends them in the second phase.
+	Notes []byte
+
 	sampler *sampler
 	began   time.Time
 	guess   Guess // what the baselines answered at the start of the call; they must not see its examples either

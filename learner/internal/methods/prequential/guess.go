@@ -3,6 +3,7 @@ package prequential
 import (
 	"hash/fnv"
 
+	"github.com/jubatus/jubatus-go/learner/internal/methods/calibration"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -33,7 +34,8 @@ func (g Guess) Append(b []byte) []byte {
 type Prediction struct {
 	Answer []byte // the encoded scores or estimate
 	Guess  Guess
-	Extra  []byte // a raw whose meaning depends on the method; it may be missing
+	Extra  []byte            // a raw whose meaning depends on the method; it may be missing
+	Range  calibration.Range // of a regression, as two numbers; missing if it is unknown
 }
 
 // ReadPrediction decodes the answer of a waiting entry. Fields that it lacks are zero.
@@ -48,6 +50,10 @@ func ReadPrediction(stored []byte) (p Prediction) {
 	}
 	if r.Len() > 0 {
 		p.Extra = d.Raw()
+	}
+	if r.Len() > 0 {
+		p.Range = calibration.Range{Low: d.Float64(), High: d.Float64()}
+		p.Range.Known = d.Err() == nil
 	}
 	return p
 }

@@ -203,6 +203,9 @@ func (k kind) handler(on bool, e reporter) engine.Handler {
 		call.Acquire()
 		r := e.report()
 		r.extended = optional.Wanted(call.Args, 0)
+		if !optional.WantsAveragePrecision(call.Args) {
+			r.precisions = nil
+		}
 		call.Out = e.respond(call.Out, call.Args, k.append(nil, r), e.appendLatest)
 		return nil
 	}

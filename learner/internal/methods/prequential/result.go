@@ -12,7 +12,12 @@ type result struct {
 	curve            []point
 	drifts           uint64
 	mistakes         []mistake // the newest first
-	extended         bool      // whether it has the optional fields
+
+	// precisions has the average precisions of the labels, if they are wanted. They are those of the model's recent answers, so the
+	// short window does not report them.
+	precisions map[string]float64
+
+	extended bool // whether it has the optional fields
 }
 
 // part evaluates some of the examples.
@@ -66,9 +71,13 @@ func (k kind) append(b []byte, r *result) []byte {
 	if r.extended {
 		more = 1
 	}
-	b = k.appendPart(mpack.AppendArrayHeader(b, k.size()+more), &r.total)
+	b = k.appendPart(mpack.AppendArrayHeader(b, k.size()+more), &r.total, r.precisions)
 	for _, p := range []*part{&r.few, &r.many} {
-		b = k.appendPart(mpack.AppendArrayHeader(b, k.members()+more), p)
+		precisions := r.precisions
+		if p == &r.few {
+			precisions = nil
+		}
+		b = k.appendPart(mpack.AppendArrayHeader(b, k.members()+more), p, precisions)
 		if r.extended {
 			b = k.appendBaselines(b, &p.baselines)
 		}
@@ -90,7 +99,7 @@ func (k kind) append(b []byte, r *result) []byte {
 	return b
 }
 
-func (k kind) appendPart(b []byte, p *part) []byte {
+func (k kind) appendPart(b []byte, p *part, precisions map[string]float64) []byte {
 	b = mpack.AppendUint(b, p.examples)
 	if k != answers {
 		return k.appendMeans(b, p.sums)
@@ -100,14 +109,32 @@ func (k kind) appendPart(b []byte, p *part) []byte {
 	b = k.appendMeans(b, p.sums)
 	b = mpack.AppendArrayHeader(b, len(p.labels))
 	for _, l := range p.labels {
-		b = mpack.AppendRaw(mpack.AppendArrayHeader(b, 6), l.name)
-		b = mpack.AppendUint(mpack.AppendUint(mpack.AppendUint(b, l.examples), l.answers), l.right)
-		b = mpack.AppendFloat64(mpack.AppendFloat64(b, share(l.right, l.answers)), share(l.right, l.examples))
+		b = l.append(b, precisions)
 	}
 	b = mpack.AppendArrayHeader(b, len(p.confusion))
 	for _, c := range p.confusion {
 		b = mpack.AppendRaw(mpack.AppendRaw(mpack.AppendArrayHeader(b, 3), c.label), c.answer)
 		b = mpack.AppendUint(b, c.count)
+	}
+	return b
+}
+
+// labelFields is the number of fields of a label_quality, without the optional one.
+const labelFields = 6
+
+func (l label) append(b []byte, precisions map[string]float64) []byte {
+	precision, known := precisions[l.name]
+	if known {
+		b = mpack.AppendArrayHeader(b, labelFields+1)
+	} else {
+		b = mpack.AppendArrayHeader(b, labelFields)
+	}
+
+	b = mpack.AppendRaw(b, l.name)
+	b = mpack.AppendUint(mpack.AppendUint(mpack.AppendUint(b, l.examples), l.answers), l.right)
+	b = mpack.AppendFloat64(mpack.AppendFloat64(b, share(l.right, l.answers)), share(l.right, l.examples))
+	if known {
+		b = mpack.AppendFloat64(b, precision)
 	}
 	return b
 }

@@ -32,7 +32,7 @@ type sampler struct {
 // plan begins a batch of n examples. It divides them into one stratum for each allowed answer, of nearly equal sizes.
 func (s *sampler) plan(b *Batch, n int, guess Guess) {
 	clear(b.strata) // labels refer to the memory of a call
-	*b = Batch{sampler: s, guess: guess, strata: b.strata[:0]}
+	*b = Batch{sampler: s, guess: guess, strata: b.strata[:0], Notes: b.Notes[:0]}
 
 	s.mu.Lock()
 	defer s.mu.Unlock()

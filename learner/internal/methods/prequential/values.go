@@ -6,6 +6,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/calibration"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -24,8 +25,9 @@ type Values struct {
 
 // Estimate is a regression's answer to an example.
 type Estimate struct {
-	Value float64 // as the method estimate returns it
-	None  bool    // whether the model had no answer, so that the value means nothing
+	Value float64           // as the method estimate returns it
+	None  bool              // whether the model had no answer, so that the value means nothing
+	Range calibration.Range // as estimate_quantiles would have returned it; unknown for most
 }
 
 // residual has the errors of the answers to an example.
@@ -34,6 +36,8 @@ type residual struct {
 	weight  int32 // the size of its stratum
 	blank   bool  // whether the model had no answer
 	guessed bool  // whether the baselines had answers
+
+	ranged, inRange bool // whether the 90 % range is known, and has the target
 }
 
 // NewValues returns an empty evaluation.
@@ -147,7 +151,7 @@ func (v *Values) watch(r *residual) {
 
 // newResidual returns the errors for a target, and whether the model's can be squared.
 func newResidual(target float64, x Estimate, guess Guess, weight int) (r residual, ok bool) {
-	r = residual{weight: int32(weight), blank: x.None}
+	r = residual{weight: int32(weight), blank: x.None, ranged: x.Range.Known, inRange: x.Range.Contains(target)}
 	r.off = [predictors]float64{byModel: target - x.Value, byUsual: target - guess.usual, byPrevious: target - guess.previous}
 	fits := func(by int) bool { return r.off[by]*r.off[by] <= largest }
 	r.guessed = guess.known && fits(byUsual) && fits(byPrevious)
@@ -166,6 +170,12 @@ func (r *residual) sums() sums {
 // compare adds the errors to a comparison with the baselines.
 func (r *residual) compare(b *baselines) {
 	b.count(!r.blank, r.weight)
+	if r.ranged {
+		b.coverage.ranges++
+	}
+	if r.inRange {
+		b.coverage.right++
+	}
 	if r.blank || !r.guessed {
 		return
 	}

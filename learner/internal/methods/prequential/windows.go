@@ -74,9 +74,14 @@ type windowMerger func(lists [][]byte) (short, long part, err error)
 // old that server's examples are.
 func (r *result) mergeWindows(lists [][]byte, merge windowMerger) (err error) {
 	incomplete := slices.ContainsFunc(lists, func(list []byte) bool { return list == nil })
-	if !incomplete {
-		r.few, r.many, err = merge(lists)
+	if incomplete {
+		return nil
 	}
+
+	// The lists have no ranges, which proxies of release 1.9.0 would refuse. So those of the servers' own windows count.
+	short, long := r.few.baselines.coverage, r.many.baselines.coverage
+	r.few, r.many, err = merge(lists)
+	r.few.baselines.coverage, r.many.baselines.coverage = short, long
 	return err
 }
 

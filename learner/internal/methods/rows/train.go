@@ -18,6 +18,8 @@ type Trainer[H, S any] struct {
 	AnswerAndLearn func(head H, row *Row, s *S) (typed.Value, error)
 	// Preview answers an example for the evaluation of its batch (shared lock).
 	Preview func(b *prequential.Batch, head H, row *Row, s *S)
+	// Note receives the notes of a batch after its examples are learned, also in a replay (exclusive lock).
+	Note func(notes []byte)
 	// Check returns the error with which Learn would refuse a row now (shared lock). It may change the row.
 	Check func(row *Row) error
 	// HasRoom reports whether the model can learn some heads without refusing or evicting any (shared
@@ -143,6 +145,12 @@ func (c *training[H, S]) learnChunk(rows []*Row, final bool) error {
 	limit := c.handlers.limit(c.call)
 	size, _ := c.call.Number(c.batchSize) // records of release 1.4.0 lack it
 	batched := prequential.Batched(c.call, c.held)
+	var notes []byte
+	if batched && final {
+		// A replay cannot repeat the answers of a batch. Its record has none if it is from release 1.9.0, or precedes the block's end.
+		notes, _ = c.call.Bytes(func() ([]byte, error) { return c.held.Notes, nil })
+	}
+
 	c.call.Acquire()
 	defer c.call.Unlock()
 	for i, row := range rows {
@@ -155,6 +163,9 @@ func (c *training[H, S]) learnChunk(rows []*Row, final bool) error {
 			c.handlers.learned(c.call, c.held, c.heads[i])
 		}
 		c.call.Learned++
+	}
+	if len(notes) > 0 {
+		c.model.Note(notes)
 	}
 	if final && c.last.weighty {
 		c.handlers.Evaluation.SetPrevious(c.head(c.last))

@@ -53,12 +53,13 @@ func render(name string, data any) string {
 	return strings.TrimLeft(b.String(), "\n")
 }
 
-// queries returns a Python set with the names of the methods that take only a list, and change nothing.
+// queries returns a Python set with the names of the methods that take a table as their first argument, and change nothing.
 func queries() string {
 	var names []string
 	for _, s := range service.Services() {
 		for _, m := range s.Methods {
-			if m.Role == service.Read && len(m.Args) == 1 && m.Args[0].Type.Kind == service.List {
+			takesTable := len(m.Args) > 0 && m.Args[0].Type.String() == "[datum]"
+			if m.Role == service.Read && takesTable {
 				names = append(names, strconv.Quote(m.Name))
 			}
 		}

@@ -84,7 +84,19 @@ class Classifier(jubatus.common.ClientBase):
             How good the answers were.
         """
         return self.jubatus_client.call(
-            "get_evaluation", [True], TUserDef(ClassifierEvaluation), [TBool()])
+            "get_evaluation", [True, True], TUserDef(ClassifierEvaluation), [TBool(), TBool()])
+
+    def get_thresholds(self, label: _hints.Name) -> List[Threshold]:
+        """Returns how good it would have been to choose a label from each probability on.
+
+        Args:
+            label: The label.
+
+        Returns:
+            The thresholds in ascending order; none if no recent example has the label.
+        """
+        return self.jubatus_client.call(
+            "get_thresholds", [label], TList(TUserDef(Threshold)), [TString()])
 
     def get_columns(self) -> List[Column]:
         """Returns what the keys of the data mean to the model; needs edition 2 or later.

@@ -209,11 +209,15 @@ class LabelQuality(Struct):
         right: How often that was right.
         precision: The share of right ones among the answers.
         recall: The share of right answers among the examples.
+        average_precision: The mean precision over the label's recent thresholds; only if it has any, and not in last_500. Otherwise None.
     """
 
     NAME = "label_quality"
     FIELDS = ("label", "examples", "answers", "right", "precision", "recall")
     TYPE = TTuple(TString(), TInt(False, 8), TInt(False, 8), TInt(False, 8), TFloat(), TFloat())
+    _OPTIONAL = [("average_precision", TFloat())]
+
+    average_precision: Union[float, None] = None
 
     def __init__(self, label: str, examples: int, answers: int, right: int, precision: float, recall: float) -> None:
         self.label = label
@@ -225,6 +229,32 @@ class LabelQuality(Struct):
 
 
 LabelQualityLike = Union[LabelQuality, Tuple[_hints.Name, _hints.Integer, _hints.Integer, _hints.Integer, _hints.Number, _hints.Number], Mapping[str, Any]]
+
+
+class Threshold(Struct):
+    """The recent examples for which a label had at least some probability.
+
+    Attributes:
+        probability: That probability.
+        share: Their share of all examples.
+        precision: The share of them that had the label.
+        recall: Their share of the examples that had the label.
+        examples: How many they are; earlier ones count less.
+    """
+
+    NAME = "threshold"
+    FIELDS = ("probability", "share", "precision", "recall", "examples")
+    TYPE = TTuple(TFloat(), TFloat(), TFloat(), TFloat(), TFloat())
+
+    def __init__(self, probability: float, share: float, precision: float, recall: float, examples: float) -> None:
+        self.probability = probability
+        self.share = share
+        self.precision = precision
+        self.recall = recall
+        self.examples = examples
+
+
+ThresholdLike = Union[Threshold, Tuple[_hints.Number, _hints.Number, _hints.Number, _hints.Number, _hints.Number], Mapping[str, Any]]
 
 
 class Confusion(Struct):

@@ -86,13 +86,15 @@ class ConvertingClient(Client):
 
     def call(self, method: str, args: Any, ret_type: Any, args_type: Any) -> Any:
         """Calls the method and returns its result."""
-        if len(args) != 1 or len(args_type) != 1 or not _encoding.is_table(args_type[0]):
+        in_chunks = len(args) == len(args_type) and (len(args) == 1 or method in _QUERIES)
+        if not in_chunks or not _encoding.is_table(args_type[0]):
             return super().call(method, args, ret_type, args_type)
         rows = _first_argument(method, _encoding.rows(args_type[0], args[0]))
         convert = functools.partial(_results.convert, ret_type)
         with _forms.Call(self):
             if method in _QUERIES:
-                return _chunks.combined(_chunks.answers(self._beginner(method), rows, convert))
+                begin = self._beginner(method, *map(self.argument, args_type[1:], args[1:]))
+                return _chunks.combined(_chunks.answers(begin, rows, convert))
             further = [_chunks.COUNT] if method == "train" else []
             update = _chunks.Update(self._beginner(method, *further))
             results = update.send_table(rows, functools.partial(self._shuffles, args_type[0].type))

@@ -6,7 +6,7 @@ from typing import Any, Dict
 from . import _hints
 from .types import TBool, TMap, TString
 
-_QUERIES = {"classify", "estimate"}  # the methods that take a table and change nothing
+_QUERIES = {"classify", "estimate", "estimate_quantiles"}  # the methods that take a table and change nothing
 
 # The methods that may be executed twice.
 _IDEMPOTENT = {
@@ -21,6 +21,7 @@ _IDEMPOTENT = {
     "decode_row",
     "entropy",
     "estimate",
+    "estimate_quantiles",
     "explain",
     "get_all_bursted_results",
     "get_all_bursted_results_at",
@@ -50,6 +51,7 @@ _IDEMPOTENT = {
     "get_revision",
     "get_shortest_path",
     "get_status",
+    "get_thresholds",
     "max",
     "mean",
     "min",

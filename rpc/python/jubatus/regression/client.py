@@ -40,6 +40,19 @@ class Regression(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "estimate", [estimate_data], TList(TFloat()), [TList(TDatum())])
 
+    def estimate_quantiles(self, data: _hints.Rows, levels: Many[_hints.Number]) -> List[List[float]]:
+        """Predicts quantiles of the value of each datum, from the errors of recent predictions.
+
+        Args:
+            data: The data.
+            levels: Up to 100 numbers between 0 and 1, such as 0.05 and 0.95.
+
+        Returns:
+            For each datum and level, the number that the value stays below with that probability.
+        """
+        return self.jubatus_client.call(
+            "estimate_quantiles", [data, levels], TList(TList(TFloat())), [TList(TDatum()), TList(TFloat())])
+
     def predict(self, data: _hints.Row) -> ValuePrediction:
         """Predicts a value that will be known later, and keeps the datum for the method label.
 

@@ -1,0 +1,34 @@
+package classifier
+
+import (
+	"github.com/jubatus/jubatus-go/learner/internal/methods/calibration"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/prequential"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/rows"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/stacked"
+)
+
+// This file gives the thresholds the answers that the evaluation gets. An answer with a single label ranks nothing, and is left out.
+
+// remember counts the answer to an example. name returns the label of a score.
+func (e *stackedEngine) remember(label []byte, row *rows.Row, scores []float64, name func(place int) string) {
+	if e.quality != nil && len(scores) > 1 {
+		e.answer.Set(label, row.Weight, scores, name)
+		e.thresholds.Add(&e.answer)
+	}
+}
+
+// note is like remember for an example of a batch, whose answers count when it has been learned (shared lock).
+func (e *stackedEngine) note(b *prequential.Batch, label []byte, row *rows.Row, s *stacked.Scratch) {
+	if len(s.Scores) > 1 {
+		var a calibration.Answer
+		a.Set(label, row.Weight, s.Scores, e.model.Label)
+		b.Notes = a.Append(b.Notes)
+	}
+}
+
+func (e *stackedEngine) getThresholds(out, label []byte) ([]byte, error) {
+	if e.quality == nil {
+		return nil, prequential.ErrOff
+	}
+	return e.thresholds.Table(string(label)).Append(out), nil
+}
