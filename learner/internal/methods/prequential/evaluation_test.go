@@ -38,7 +38,7 @@ func decode(t interface{ Fatal(...any) }, k kind, b []byte) *result {
 }
 
 var exactly = cmp.Options{
-	cmp.AllowUnexported(result{}, part{}, baselines{}, sums{}, label{}, counts{}, confusion{}, point{}, mistake{}, pullSums{}, rewardSum{}),
+	cmp.AllowUnexported(result{}, part{}, baselines{}, coverage{}, sums{}, label{}, counts{}, confusion{}, point{}, mistake{}, pullSums{}, rewardSum{}),
 	cmpopts.EquateEmpty(), cmpopts.EquateApprox(1e-9, 1e-9),
 }
 
