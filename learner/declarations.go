@@ -3,6 +3,11 @@ package learner
 import (
 	"context"
 
+	"github.com/jubatus/jubatus-go/internal/wire/declared"
+	"github.com/jubatus/jubatus-go/learner/config"
+	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/node/declarations"
+	"github.com/jubatus/jubatus-go/learner/modelfile"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
@@ -21,6 +26,30 @@ func (n *Node) configForLoadedModel(learned string) string {
 		return learned
 	}
 	return c.Text
+}
+
+// checkAddedColumns fails if the model in f, whose configuration is learned, has learned a column with another kind than the node
+// declares. Only the model knows that, so it is decoded into a second engine if there are such declarations.
+func (n *Node) checkAddedColumns(f *modelfile.File, learned *config.Value) error {
+	added := declared.Added(n.opts.Type, learned, n.config)
+	if len(added) == 0 {
+		return nil
+	}
+
+	e, err := n.newEngine(declared.WithColumnsOf(n.config, learned), false)
+	if err != nil {
+		return err
+	}
+	r, err := f.Model()
+	if err != nil {
+		return err
+	}
+	commit, err := e.Unpack(&r, engine.FromFile)
+	if err != nil {
+		return modelfile.Broken(err)
+	}
+	commit()
+	return declarations.Check(e, added)
 }
 
 // retryIfColumnsChanged returns a handler that calls query, and calls it again if the model's column declarations have

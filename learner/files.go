@@ -274,13 +274,16 @@ func (n *Node) prepareModelFromFile(f *modelfile.File, path string) (commit func
 	if err != nil {
 		return nil, modelfile.Broken(err)
 	}
+	learned, _ := config.Parse([]byte(f.System.Config)) // cannot fail: checkedModelReader has checked the configuration
+	if err := n.checkAddedColumns(f, learned); err != nil {
+		return nil, err
+	}
 	declarations := n.storedEngine.Declarations
 	own, err := declarations.For(f.System.Config)
 	if err != nil {
 		return nil, modelfile.Broken(err)
 	}
 
-	learned, _ := config.Parse([]byte(f.System.Config)) // cannot fail: checkedModelReader has checked the configuration
 	// Copy the id, so that the closure below does not keep the whole file in memory.
 	id := f.System.ID
 	return func() {

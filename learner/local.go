@@ -13,13 +13,13 @@ import (
 )
 
 // Open creates the engine without opening a port, from the text of a
-// configuration or, if set, from the model at Options.ModelPath. The methods of
+// configuration, from the model at Options.ModelPath, or from both. The methods of
 // Server can then be called directly. Use Open instead of Run for standalone
 // nodes in the calling process.
 func (n *Node) Open(configuration string) error {
 	n.started = n.opts.Now()
 	if path := n.opts.ModelPath; path != "" {
-		if err := n.startFromModelFile(path); err != nil {
+		if err := n.startFromModelFile(path, configuration); err != nil {
 			return fmt.Errorf("open model %s: %w", path, withErrorDetails(err))
 		}
 	} else if err := n.buildEngine(newmodel.Config(n.opts.Type, configuration, ""), "configuration", false); err != nil {

@@ -12,6 +12,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wire/itemsconfig"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/internal/base/edition"
+	"github.com/jubatus/jubatus-go/learner/internal/node/declarations"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
 )
 
@@ -33,12 +34,12 @@ var adjustableKeys = map[string][]string{
 }
 
 // modelStaysValid reports whether a model of type typ stays valid when its configuration changes from before to after.
-// The adjustable parameters and keys may change. So may the column declarations, which "jubatus learn" infers from its
-// input each time, and the options of the recommender "items".
+// The adjustable parameters and keys may change. So may the options of the recommender "items", and the declarations
+// of columns as far as package declared allows.
 func modelStaysValid(typ string, before, after *config.Value) bool {
 	p, a := nonAdjustableConfigParts(typ, before)
 	q, b := nonAdjustableConfigParts(typ, after)
-	return config.Equal(p, q) && config.Equal(a, b) && declared.Compatible(before, after)
+	return config.Equal(p, q) && config.Equal(a, b) && len(declared.Conflicts(typ, before, after)) == 0
 }
 
 // nonAdjustableConfigParts returns the parts of the configuration c that must not change while a model is kept.
@@ -67,10 +68,8 @@ func Conflicts(typ string, before, after *config.Value) []string {
 	for _, key := range difference.Keys(p, q) {
 		keys = append(keys, "parameter."+key)
 	}
-	if !declared.Compatible(before, after) {
-		for _, key := range declared.Differences(before, after) {
-			keys = append(keys, "columns."+key)
-		}
+	for _, key := range declared.Conflicts(typ, before, after) {
+		keys = append(keys, "columns."+key)
 	}
 	return keys
 }
@@ -135,7 +134,7 @@ func (r *restorer) restoreAcrossConfigChange(ctx context.Context, other *configM
 // the engine is switched to the column declarations that are stored in f.
 func (c *checkpointer) canLoadCheckpoint(f *modelfile.File) bool {
 	saved, err := config.Parse([]byte(f.System.Config))
-	if err != nil || !declared.Compatible(saved, c.Config) {
+	if err != nil || len(declared.Conflicts(c.Service.Type, saved, c.Config)) > 0 {
 		return false
 	}
 	return f.Check(c.Service.Type, c.Text, declared.WithColumnsOf(c.Config, saved)) == nil
@@ -160,6 +159,13 @@ func (r *restorer) updateColumnDeclarations() (changed bool, err error) {
 	defer r.Model.Unlock()
 	state := r.rec.declarations
 	learned := state.Present().Value
+
+	// The servers of a cluster must all read data alike, whichever of them have learned a column. "jubatus model update" checks for them.
+	if r.Cluster == "" {
+		if err := declarations.Check(r.Engine, declared.Added(r.Service.Type, learned, r.Config)); err != nil {
+			return false, err
+		}
+	}
 	wanted, err := state.ForRestored()
 	if err != nil {
 		return false, err

@@ -32,7 +32,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/client"
 )
 
-// Config configures an engine. Either Text or Model is required.
+// Config configures an engine. Text or Model is required. With both, the model must fit that configuration.
 type Config struct {
 	Type  string       // of the engine, as in the servers' names: "classifier", "nearest_neighbor"
 	Text  string       // the configuration in JSON, as for servers

@@ -12,11 +12,14 @@ import (
 // Compatible reports whether the columns of two configurations differ only in what "jubatus learn" infers from each
 // run's data: in guesses, zones and dates.
 func Compatible(a, b *config.Value) bool {
-	return allPairs(a, b, func(x, y entry) bool {
-		guesses := x.isGuess() && y.isGuess()
-		times := x.Kind == cell.Time && y.Kind == cell.Time && slices.Equal(x.Missing, y.Missing) // so that users can adopt a guess
-		return guesses || times || differInTimes(x, y)
-	})
+	return !slices.ContainsFunc(pairs(a, b), func(p pair) bool { return !differInInferred(p.first, p.second) })
+}
+
+// differInInferred is Compatible for one column.
+func differInInferred(x, y entry) bool {
+	guesses := x.isGuess() && y.isGuess()
+	times := x.Kind == cell.Time && y.Kind == cell.Time && slices.Equal(x.Missing, y.Missing) // so that users can adopt a guess
+	return guesses || times || differInTimes(x, y)
 }
 
 // Same reports whether two configurations have the same columns.
@@ -52,12 +55,30 @@ func Resolve(own, learned *config.Value, guesses bool) *config.Value {
 	}
 
 	columns := &config.Value{Kind: config.Object}
-	for _, p := range pairs(learned, own) { // the order of a model's columns is that of its table
+	all := pairs(learned, own) // the order of a model's columns is that of its table
+	ignored := slices.DeleteFunc(slices.Clone(all), func(p pair) bool { return !p.second.ignores() || p.first.ignores() })
+	for _, p := range all {
+		// The model's guess for a member must not keep an object in use that the server ignores.
+		onlyGuessed := p.first.Guessed && p.second.value == nil
+		if onlyGuessed && slices.ContainsFunc(ignored, func(around pair) bool { return around.second.Covers(p.key) }) {
+			continue
+		}
 		if v := choose(p.second, p.first); v != nil {
 			columns.Members = append(columns.Members, config.Member{Name: p.key, Value: v})
 		}
 	}
 	return with(own, "columns", columns)
+}
+
+// Unapplied returns the keys for which Resolve does not take the server's declaration, or its lack of one.
+func Unapplied(own, learned *config.Value, guesses bool) (keys []string) {
+	for _, p := range pairs(Resolve(own, learned, guesses), own) {
+		unmentioned := p.first.Guessed && p.second.value == nil
+		if !unmentioned && !config.Equal(p.first.value, p.second.value) {
+			keys = append(keys, p.key)
+		}
+	}
+	return keys
 }
 
 // WithNewTimes returns a model's configuration with the columns of times that only a server's declares, unless the model
@@ -184,10 +205,6 @@ func pairs(a, b *config.Value) (all []pair) {
 		}
 	}
 	return all
-}
-
-func allPairs(a, b *config.Value, ok func(x, y entry) bool) bool {
-	return !slices.ContainsFunc(pairs(a, b), func(p pair) bool { return !ok(p.first, p.second) })
 }
 
 func members(cfg *config.Value) []config.Member {

@@ -96,7 +96,7 @@ If the labels come later or never, --outcomes joins them from another topic or f
 				&cli.BoolFlag{Name: "keep_order", Usage: "learn the rows in the order of the file, instead of shuffling them"},
 				&cli.BoolFlag{Name: "compare", Usage: "train every method, and keep the best one"},
 				&cli.BoolFlag{Name: "linear", Usage: "leave out the network of the recommended method: faster, but less accurate on most tables"},
-				&cli.StringFlag{Name: "config", Usage: "`FILE` with the configuration to use"},
+				&cli.StringFlag{Name: "config", Usage: "`FILE` with the configuration to use; with --from, one that the model fits"},
 				&cli.StringFlag{Name: "from", Usage: "continue the model in this `FILE` instead of training a new one"},
 			}},
 			{Title: "READING FILES", Flags: inputs.FileFlags()},
@@ -181,8 +181,8 @@ func action(c *cli.Context, names []string, called func(string) string) error {
 		return errors.New("--test needs a FILE or a share such as 20%, not a topic")
 	case r.Type != "" && !slices.Contains(estimator.Types, r.Type):
 		return fmt.Errorf("--type is one of %s, not %q", strings.Join(estimator.Types, ", "), r.Type)
-	case r.from != "" && (r.addr != "" || r.config != "" || r.compare || r.linear || c.IsSet("clusters")):
-		return errors.New("--from cannot be combined with --server, --config, --compare, --linear or --clusters: the model has its own configuration")
+	case r.from != "" && (r.addr != "" || r.compare || r.linear || c.IsSet("clusters")):
+		return errors.New("--from cannot be combined with --server, --compare, --linear or --clusters: the model has its own configuration")
 	case c.IsSet("clusters") && (r.Type != "clustering" || r.config != "" || r.addr != ""):
 		return errors.New("--clusters needs --type clustering, and cannot be combined with --config or --server")
 	case r.clusters < 1 || r.clusters > maxClusters:
@@ -246,14 +246,14 @@ func (r *run) run(ctx context.Context, server connect.Server) (_ *report.Report,
 	if r.addr != "" {
 		existing, err = estimator.Dial(ctx, r.addr, r.name, inputs.Patience(r.reading, r.diag), server.Apply)
 	} else if r.from != "" {
-		existing, err = estimator.OpenFile(r.from)
+		existing, err = r.openFrom()
 	}
 	if err != nil {
 		return nil, err
 	}
 	if existing != nil {
 		defer existing.Close()
-		defer func() { err = existing.WithTally(err) }()
+		defer func(m *estimator.Model) { err = m.WithTally(err) }(existing)
 		if err := r.adopt(existing); err != nil {
 			return nil, err
 		}
@@ -275,6 +275,9 @@ func (r *run) run(ctx context.Context, server connect.Server) (_ *report.Report,
 		return nil, err
 	}
 	if existing != nil {
+		if existing, err = r.ignoreLearned(ctx, existing); err != nil {
+			return nil, err
+		}
 		r.input.Encoding = r.input.Encoding.ForStoredModel()
 	}
 	if r.input.Missing == nil && existing != nil {
@@ -424,6 +427,12 @@ func (r *run) learn(ctx context.Context, existing *estimator.Model) (*report.Rep
 		}
 		r.input.Missing, r.Missing = marksWithoutNA, marksWithoutNA
 		return r.learn(ctx, existing)
+	}
+
+	if existing != nil && len(r.Ignore) > 0 {
+		if existing, err = r.ignore(ctx, existing, r.Rows.NewlyIgnored(r.known)); err != nil {
+			return nil, err
+		}
 	}
 
 	// Whether all rows of a pipe arrive in time for a server is chance.

@@ -89,6 +89,7 @@ func (r *run) keepUnchanged() (*report.Report, error) {
 	if !isOwnID(f.System.ID) {
 		f.System.ID = modelID
 	}
+	f.System.Config = string(r.known.Config) // with the changes of --config and --ignore
 	head := modelfile.Head(f.System, model.Rest())
 
 	p := report.Of(r.file, r.Type, r.out, r.diag)

@@ -21,7 +21,6 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/mecabopt"
-	"github.com/jubatus/jubatus-go/internal/wire/declared"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/durable"
 	"github.com/jubatus/jubatus-go/learner/newmodel"
@@ -229,11 +228,12 @@ func (r *run) updateConfig(m recorded, before, text []byte, next *config.Value, 
 	learned := r.learnedWith(m, string(before))
 	kept := durable.Keeps(m.Type, learned, next)
 	if kept {
-		r.printf("%s keeps what it has learned. It does not answer while its servers restart.\n", name)
-		if present, _ := config.Parse(before); !declared.Same(present, next) {
-			r.warn("the declarations of columns change, but the model has learned with the earlier ones, " +
-				`and keeps the kinds and zones that were inferred. A declaration with "guessed": false overrides them (docs/editions.md)`)
+		unapplied, err := r.checkColumns(m, learned, next)
+		if err != nil {
+			return err
 		}
+		r.printf("%s keeps what it has learned. It does not answer while its servers restart.\n", name)
+		r.warnOfUnapplied(unapplied)
 	} else {
 		r.printf("%s loses what it has learned, and begins empty: its model does not fit this configuration.\n", name)
 		r.printf("%s", describeConflicts(m.Type, learned, next))

@@ -43,7 +43,16 @@ func (t Target) Reconfigures() bool { return t.Restart != "" && t.Restart != t.C
 
 // ChangesMoreThanGuesses is like Reconfigures, but ignores the declarations that "jubatus learn" infers from each run's data.
 func (t Target) ChangesMoreThanGuesses() bool {
-	return t.Reconfigures() && !fits(t.Model.Type, t.Config, t.Restart)
+	if !t.Reconfigures() {
+		return false
+	}
+	if !fits(t.Model.Type, t.Config, t.Restart) {
+		return true
+	}
+
+	present, _ := config.Parse([]byte(t.Config)) // both are valid, because they fit
+	next, _ := config.Parse([]byte(t.Restart))
+	return !declared.Compatible(present, next)
 }
 
 // Settled returns an error while a model's configuration or data are being replaced.

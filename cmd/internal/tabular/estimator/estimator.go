@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/display"
 	"github.com/jubatus/jubatus-go/cmd/internal/retry"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
 	"github.com/jubatus/jubatus-go/internal/cell"
@@ -18,8 +19,11 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wire/optional"
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/internal/wire/typed"
+	"github.com/jubatus/jubatus-go/learner/config"
+	"github.com/jubatus/jubatus-go/learner/durable"
 	"github.com/jubatus/jubatus-go/learner/embedded"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
+	"github.com/jubatus/jubatus-go/learner/newmodel"
 	"github.com/jubatus/jubatus-go/rpc/client"
 )
 
@@ -94,7 +98,10 @@ func open(options embedded.Config, k *examples.Knowledge) (m *Model, err error) 
 func ignoresOrder(k *examples.Knowledge) bool { return k.Recommended && k.Kinds }
 
 // OpenFile opens a saved model in this process.
-func OpenFile(path string) (*Model, error) {
+func OpenFile(path string) (*Model, error) { return OpenFileAs(path, "") }
+
+// OpenFileAs is like OpenFile with another configuration, unless that is empty. The model must fit it.
+func OpenFileAs(path, text string) (*Model, error) {
 	system, err := modelfile.Describe(path)
 	if err != nil {
 		return nil, modelfile.Unusable(path, err)
@@ -102,11 +109,34 @@ func OpenFile(path string) (*Model, error) {
 	if !slices.Contains(Types, system.Type) {
 		return nil, fmt.Errorf("%s is a model of type %q; files are for the types %s", path, system.Type, strings.Join(Types, ", "))
 	}
-	k, err := examples.Configured(system.Type, []byte(system.Config))
+	if text != "" {
+		text = newmodel.Config(system.Type, text, system.Config)
+		if err := checkFit(system, text); err != nil {
+			return nil, err
+		}
+	}
+
+	k, err := examples.Configured(system.Type, []byte(cmp.Or(text, system.Config)))
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
-	return open(embedded.Config{Type: system.Type, Model: path}, k)
+	return open(embedded.Config{Type: system.Type, Text: text, Model: path}, k)
+}
+
+// checkFit names what keeps a saved model from taking a configuration.
+func checkFit(system modelfile.System, text string) error {
+	before, err := config.Parse([]byte(system.Config))
+	if err != nil {
+		return err
+	}
+	after, err := config.Parse([]byte(text))
+	if err != nil {
+		return err
+	}
+	if keys := durable.Conflicts(system.Type, before, after); len(keys) > 0 {
+		return fmt.Errorf("the model does not fit this configuration, which differs in %s", display.Some(keys))
+	}
+	return nil
 }
 
 // Dial connects to a server, or to a proxy with the name of a cluster. patience applies while that is overloaded.

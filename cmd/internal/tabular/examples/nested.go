@@ -94,3 +94,30 @@ func (s *schema) declareIgnoredObjects(listed map[string]bool) {
 		}
 	}
 }
+
+// NewlyIgnored returns the keys that the user has left out, and that a model with some knowledge does not declare as ignored.
+// They include the members of objects that only the model has.
+func (s *schema) NewlyIgnored(k *Knowledge) (keys []string) {
+	for _, d := range s.declarations {
+		if d.Kind != cell.Ignored || d.Guessed || d.Target {
+			continue
+		}
+		if i, ok := s.byName[d.Key]; ok { // the model may spell it differently
+			d.Key = s.Columns[i].Name
+		}
+		keys = append(keys, d.Key)
+	}
+	for _, c := range k.Columns {
+		_, inFile := s.byName[c.Key]
+		if !inFile && s.inheritedUse(c.Key) == leftOut {
+			keys = append(keys, c.Key)
+		}
+	}
+
+	for _, d := range k.declared {
+		if d.Kind == cell.Ignored && !d.Guessed {
+			keys = slices.DeleteFunc(keys, func(key string) bool { return key == d.Key })
+		}
+	}
+	return keys
+}

@@ -26,8 +26,7 @@ func (k *Knowledge) absent(s *schema, share float64) (keys []string) {
 		present[c.Name], present[c.Name[:cell.Base(c.Name)]] = true, true
 	}
 	for _, c := range k.Columns {
-		isInput := c.Kind != cell.Weight.String() && c.Kind != cell.Ignored.String()
-		if isInput && !present[c.Key] && float64(c.Count) > share*float64(most) {
+		if isInput(c) && !present[c.Key] && float64(c.Count) > share*float64(most) {
 			keys = append(keys, c.Key)
 		}
 	}

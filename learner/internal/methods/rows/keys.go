@@ -35,6 +35,12 @@ func Declare(cfg *config.Value) (Declarations, error) {
 	return byKey, nil
 }
 
+// Ignores reports whether the values of a key have no effect, by its own declaration or that of its array or an object around it.
+func (d Declarations) Ignores(name string) bool {
+	k := keys{declarations: &d}
+	return k.named([]byte(name)).Array.kind == cell.Ignored
+}
+
 // HasNGrams reports whether a column has n-grams.
 func (d Declarations) HasNGrams() bool {
 	for _, c := range d {

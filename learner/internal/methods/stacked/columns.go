@@ -315,6 +315,8 @@ func (t *catalog) appendList(b []byte, declarations rows.Declarations) []byte {
 				kind = d.Kind
 			}
 			kind = cmp.Or(kind, d.Kind)
+		} else if c.tally[dataAt] > 0 && declarations.Ignores(key) { // it was learned before its array or object was declared
+			kind = cell.Ignored
 		}
 		numeric := kind == cell.Number || kind == cell.Time
 		if !numeric || c.low > c.high {

@@ -4,6 +4,7 @@ package stacked
 
 import (
 	"log/slog"
+	"slices"
 	"strconv"
 
 	"github.com/jubatus/jubatus-go/internal/cell"
@@ -232,7 +233,15 @@ func (m *Model) AppendColumns(b []byte) []byte {
 // Declare implements declarations.Reader.
 func (m *Model) Declare(cfg *config.Value) (use func(), err error) {
 	d, err := rows.Declare(cfg)
-	return func() { m.options.Declarations.Store(&d) }, err
+	return func() {
+		before := *m.options.Declarations.Swap(&d)
+
+		// Unlike the reservoir, the network keeps rows as it has read them, and would continue to learn the column from them.
+		ends := func(key string) bool { return d.Ignores(key) && !before.Ignores(key) }
+		if m.network != nil && slices.ContainsFunc(m.catalog.keys, ends) {
+			m.network.Forget(0)
+		}
+	}, err
 }
 
 // Empty implements declarations.Reader.

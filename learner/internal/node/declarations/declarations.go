@@ -7,11 +7,13 @@ import (
 	"log/slog"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 
 	"github.com/jubatus/jubatus-go/internal/wire/declared"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/service"
 )
 
 // Reader is a mixable that reads data according to declarations.
@@ -137,6 +139,24 @@ func (s *State) derive(learned string, combine func(own, other *config.Value) *c
 	return c, nil
 }
 
+// Check returns an error if the model of an engine cannot take the result of declared.Added (shared lock).
+func Check(e engine.Engine, added []declared.Column) error {
+	if len(added) == 0 {
+		return nil
+	}
+	getColumns, ok := e.Handlers()["get_columns"]
+	if !ok {
+		return fmt.Errorf("the model does not know its columns, so it cannot take the declaration %s", added[0])
+	}
+
+	var call engine.Call
+	call.Begin(new(sync.RWMutex), service.None)
+	if err := getColumns(&call); err != nil {
+		return err
+	}
+	return declared.Misfits(added, call.Out)
+}
+
 // Use makes the engine read data according to a configuration of this state (exclusive lock).
 func (s *State) Use(c *Config) {
 	for _, use := range c.uses {
@@ -150,7 +170,7 @@ func (s *State) Use(c *Config) {
 func (s *State) Report(log *slog.Logger, learned *config.Value) {
 	present := s.Present().Value
 	if keys := declared.Differences(present, s.given.Value); len(keys) > 0 {
-		log.Info("the model keeps its own declarations of " + list(keys) + `. One with "guessed": false in the configuration takes precedence`)
+		log.Info("the model keeps its own declarations of " + list(keys) + `. To change one, declare it with "guessed": false (docs/editions.md)`)
 	}
 	if keys := declared.OtherZones(present, s.given.Value); len(keys) > 0 {
 		log.Warn("the configuration's zones of " + list(keys) + ` do not apply, because the model has learned its hours in others. To apply them, set "guessed": false`)
