@@ -2,6 +2,7 @@ package quality
 
 import (
 	"bytes"
+	"cmp"
 	"compress/gzip"
 	"encoding/csv"
 	"math"
@@ -22,6 +23,7 @@ const (
 // stream is a table in time order, with the label last.
 type stream struct {
 	name       string
+	folder     string // of the data sets; "online" if it is empty
 	regression bool
 	series     []string // the columns that identify a series, if there are several
 	copied     string   // an input that is itself an estimate of the target, if any
@@ -105,7 +107,7 @@ func TestRulesOnStreams(t *testing.T) {
 	}
 }
 
-func (s *stream) file() string { return "online/" + s.name + ".csv.gz" }
+func (s *stream) file() string { return cmp.Or(s.folder, "online") + "/" + s.name + ".csv.gz" }
 
 // load reads the rows. A value is a number if it looks like one, and is missing if it is empty.
 func (s *stream) load(t *testing.T) {
