@@ -22,7 +22,7 @@ func (e *stackedEngine) remember(target float64, x prequential.Estimate) {
 // withRange gives a sample of the estimates their ranges, for the evaluation (shared lock).
 func (e *stackedEngine) withRange(x prequential.Estimate) prequential.Estimate {
 	if e.quality != nil && !x.None {
-		x.Range = e.errors.SampledRange(x.Value)
+		x.Range = e.errors.SampledRange(x.Value, e.now)
 	}
 	return x
 }

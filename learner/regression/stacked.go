@@ -3,6 +3,7 @@ package regression
 import (
 	"cmp"
 	"math"
+	"time"
 
 	"github.com/jubatus/jubatus-go/internal/wire/typed"
 	"github.com/jubatus/jubatus-go/learner/config"
@@ -26,6 +27,7 @@ type stackedEngine struct {
 	mixables          []engine.Mixable
 	quality           *prequential.Values // nil if evaluation is off
 	errors            calibration.Errors  // stays as it is if evaluation is off
+	now               func() time.Time
 	handlers          rows.Handlers[float64, stacked.Scratch]
 	trainer           rows.Trainer[float64, stacked.Scratch]
 }
@@ -36,7 +38,7 @@ func newStacked(cfg *config.Value, evaluate bool, store *waiting.Store, env engi
 		return nil, err
 	}
 	options.Regression = true
-	e := &stackedEngine{model: stacked.New(options)}
+	e := &stackedEngine{model: stacked.New(options), now: env.Now}
 	e.Parts, e.Record = (engine.Parts{e.model}), &e.errors
 	e.mixables = append(e.model.Mixables(), &e.errors)
 	if evaluate {

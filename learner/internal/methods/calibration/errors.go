@@ -33,19 +33,25 @@ type Errors struct {
 	sent   bool // whether the result for a diff is awaited
 	unsent int  // how many pairs have arrived since that diff
 
-	// index is nil until a query needs it, so that learning alone does not pay for it.
-	index atomic.Pointer[index]
-	asked atomic.Uint64 // the calls of SampledRange
+	// index is nil unless a recent query has needed it, so that learning alone does not pay for it.
+	index  atomic.Pointer[index]
+	sample sample
 }
 
 // index has the pairs in the order of their estimates. Among equal ones, the oldest is first.
 type index struct {
 	pairs     []Pair
 	negatives int // of the targets
+
+	unused atomic.Int64 // how many pairs have arrived since the last query
 }
+
+// maxUnused is about the number of updates that take as long as building an index.
+const maxUnused = 512
 
 func (e *Errors) sorted() *index {
 	if x := e.index.Load(); x != nil {
+		x.unused.Store(0)
 		return x
 	}
 
@@ -87,6 +93,10 @@ func (e *Errors) Add(p Pair) {
 	}
 
 	x := e.index.Load()
+	if x != nil && x.unused.Add(1) > maxUnused {
+		x = nil
+		e.index.Store(nil)
+	}
 	if len(e.pairs) == maxPairs {
 		if x != nil {
 			at := x.below(e.pairs[0].Estimate)

@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/engine"
@@ -86,6 +87,22 @@ func TestIndexDoesNotDependOnQueries(t *testing.T) {
 	}
 }
 
+func TestRangesAreSampledOnlyInBulk(t *testing.T) {
+	for pause, want := range map[time.Duration][2]int{10 * time.Millisecond: {18000, 20000}, 100 * time.Microsecond: {5250, 5800}} {
+		var s sample
+		now, allowed := time.Unix(1e9, 0), 0
+		for range 20000 {
+			now = now.Add(pause)
+			if s.allows(func() time.Time { return now }) {
+				allowed++
+			}
+		}
+		if allowed < want[0] || allowed > want[1] {
+			t.Errorf("with an estimate every %v, %d get a range, want %v", pause, allowed, want)
+		}
+	}
+}
+
 func TestTooFewPairs(t *testing.T) {
 	var e Errors
 	observe(&e, 0, fewestPairs-1)
@@ -149,13 +166,12 @@ func TestTest(t *testing.T) {
 	}
 }
 
-// The evaluation asks for ranges, so the index is kept up to date.
 func BenchmarkEvaluatedPair(b *testing.B) {
 	var e Errors
 	pairs := noisy(1, 4096)
 	for i := 0; b.Loop(); i++ {
 		p := pairs[i%len(pairs)]
-		e.SampledRange(p.Estimate)
+		e.SampledRange(p.Estimate, time.Now)
 		e.Add(p)
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"sync/atomic"
+	"time"
 
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -132,15 +134,36 @@ func (e *Errors) Range(estimate float64) Range {
 	return Range{s.quantile(0.05), s.quantile(0.95), true}
 }
 
-// SampledRange is Range for the evaluation. A range costs more than an estimate, so after the first calls, most get none.
-func (e *Errors) SampledRange(estimate float64) Range {
+// sample limits the ranges for the evaluation, because a range costs more than an estimate. It is safe for concurrent use.
+type sample struct {
+	asked   atomic.Uint64
+	granted atomic.Uint64 // the count of asked up to which the latest second allows ranges
+	second  atomic.Int64
+}
+
+// allows reports whether an estimate gets its range. All do, unless they arrive in bulk.
+func (s *sample) allows(now func() time.Time) bool {
 	const (
-		firstCalls  = 5000
-		sampleBits  = 5                  // for one call in 32
-		goldenRatio = 0x9e3779b97f4a7c15 // its multiples follow no period of the data
+		first      = 5000
+		perSecond  = 256
+		clockEvery = 16 // calls
 	)
-	n := e.asked.Add(1)
-	if n > firstCalls && n*goldenRatio>>(64-sampleBits) != 0 {
+	n := s.asked.Add(1)
+	if n <= max(first, s.granted.Load()) {
+		return true
+	}
+	if n%clockEvery != 0 {
+		return false
+	}
+	if second := now().Unix(); s.second.Swap(second) != second {
+		s.granted.Store(n + perSecond)
+	}
+	return false
+}
+
+// SampledRange is Range for the evaluation. Under heavy load, most estimates get none.
+func (e *Errors) SampledRange(estimate float64, now func() time.Time) Range {
+	if !e.sample.allows(now) {
 		return Range{}
 	}
 	return e.Range(estimate)
