@@ -81,6 +81,7 @@ If the labels come later or never, --outcomes joins them from another topic or f
 				&cli.StringSliceFlag{Name: "number", Usage: "use a `COLUMN` as numbers"},
 				&cli.StringSliceFlag{Name: "ignore", Usage: "leave out a `COLUMN`"},
 				&cli.BoolFlag{Name: "ngrams", Usage: "also learn pairs of words and sequences of characters: slower, but more accurate on most short texts"},
+				&cli.StringSliceFlag{Name: "history", Usage: "learn from the earlier rows of each id in a `COLUMN`, such as a card; keeps the order; can be repeated"},
 				&cli.StringFlag{Name: "weight", Usage: "the `COLUMN` that says how much each row counts"},
 				&cli.StringFlag{Name: "zone", Usage: "the `ZONE` to which the model converts times, such as Europe/Berlin, or none (default: that of the data)"},
 			}},
@@ -155,6 +156,7 @@ func action(c *cli.Context, names []string, called func(string) string) error {
 		in: c.App.Reader, out: io.Discard, diag: c.App.ErrWriter,
 	}
 	r.NGrams = c.Bool("ngrams")
+	r.History = c.StringSlice("history")
 	if r.Dates, err = dates.ParseOption(c.StringSlice("dates")); err != nil {
 		return err
 	}
@@ -286,12 +288,12 @@ func (r *run) run(ctx context.Context, server connect.Server) (_ *report.Report,
 	r.input.Record.Forms = r.known.Forms()
 	// The user's configuration is not replaced by one with the kinds of the columns.
 	r.Trainer = training.Trainer{Verbatim: filepath.Clean(r.config) == filepath.Clean(r.prefix+configFile),
-		KeepOrder: r.keepOrder, Progress: progress.Bars(r.diag)}
+		KeepOrder: r.keepOrder || r.hasHistory(), Progress: progress.Bars(r.diag)}
 	r.Undeclared = existing != nil || r.config != "" && (!r.known.Declarable || r.Verbatim)
 	if err := r.checkZone(); err != nil {
 		return nil, err
 	}
-	if err := r.checkNGrams(); err != nil {
+	if err := cmp.Or(r.checkNGrams(), r.checkHistory()); err != nil {
 		return nil, err
 	}
 	if typ := cmp.Or(r.Type, r.Server); typ == recommender {
@@ -435,9 +437,7 @@ func (r *run) learn(ctx context.Context, existing *estimator.Model) (*report.Rep
 		}
 	}
 
-	// Whether all rows of a pipe arrive in time for a server is chance.
-	shuffles := (r.known.Edition >= 3 || r.compare) && !(t.Pipe() && r.addr != "")
-	order, err := r.Rows.Arrange(r.keepOrder, shuffles, r.openTests)
+	order, err := r.arrange(t)
 	if err != nil {
 		return nil, err
 	}
@@ -479,7 +479,7 @@ func (r *run) learn(ctx context.Context, existing *estimator.Model) (*report.Rep
 
 // keysInUse returns the names by which the options and the model's configuration refer to columns.
 func (r *run) keysInUse() []string {
-	return slices.Concat(r.Text, r.Numbers, r.Ignore, r.Dates.Columns(), []string{r.Weight, r.ID, r.Time}, r.known.DeclaredKeys())
+	return slices.Concat(r.Text, r.Numbers, r.Ignore, r.History, r.Dates.Columns(), []string{r.Weight, r.ID, r.Time}, r.known.DeclaredKeys())
 }
 
 // openTests opens the file with the test, or takes the last rows, if --test is given.

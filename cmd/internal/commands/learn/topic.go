@@ -82,7 +82,7 @@ func (t *trainer) Connect(ctx context.Context) (p kafka.Plan, err error) {
 	if t.known, err = t.model.Knowledge(ctx); err != nil {
 		return p, err
 	}
-	if err := cmp.Or(t.checkNGrams(), t.checkIgnored(t.Ignore)); err != nil {
+	if err := cmp.Or(t.checkNGrams(), t.checkHistory(), t.checkIgnored(t.Ignore)); err != nil {
 		return p, err
 	}
 	if p.Input = t.input; p.Input.Missing == nil {

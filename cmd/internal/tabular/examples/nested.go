@@ -28,7 +28,7 @@ func hasBelow(t *table.Table, name string) bool {
 func (s *schema) chosenUses(t *table.Table, want Choices) ([]string, error) {
 	uses := make([]string, len(t.Names()))
 	s.nested = map[string]string{}
-	for use, columns := range map[string][]string{asText: want.Text, AsNumber: want.Numbers, leftOut: want.Ignore} {
+	for use, columns := range map[string][]string{asText: slices.Concat(want.Text, want.History), AsNumber: want.Numbers, leftOut: want.Ignore} {
 		for _, name := range columns {
 			if err := s.choose(t, name, use, uses); err != nil {
 				return nil, err

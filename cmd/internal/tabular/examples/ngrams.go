@@ -59,7 +59,7 @@ func (s *schema) canHaveNGrams(i int) bool {
 	_, hasElements := s.byName[c.Name+"[0]"]
 	inArray := cell.Base(c.Name) < len(c.Name) || hasElements && !c.forced
 	codes := stats.isNumber() || stats.mostly(stats.times+stats.otherDates)
-	textInput := c.Use == asText && i != s.Label
+	textInput := c.Use == asText && i != s.Label && !c.History
 	meantAsWords := c.forced || !codes
 	return textInput && meantAsWords && !inArray
 }

@@ -15,6 +15,8 @@ type Order struct {
 
 	Sorted bool `json:"-"` // by the label
 	Kept   bool `json:"-"` // as the user wants
+
+	ForHistory bool `json:"-"` // whether it is kept for the history of ids
 }
 
 // Arrange calls takeTests, which may hold out rows, and shuffles the others unless keep is set: if they are sorted
@@ -44,6 +46,17 @@ func (c *Converter) Arrange(keep, always bool, takeTests func() error) (Order, e
 
 // timeOrder returns the name of a column of times in whose order the rows in memory are, or "".
 func (c *Converter) timeOrder() string {
+	times := c.sampledTimes()
+	for i, column := range c.Columns {
+		if ordered(times[int32(i)]) {
+			return column.Name
+		}
+	}
+	return ""
+}
+
+// sampledTimes returns the times in a sample of the rows in memory, in their order, by the indexes of the columns.
+func (c *Converter) sampledTimes() map[int32][]float64 {
 	const enough = 1000
 	times := map[int32][]float64{}
 	for _, row := range c.First.Sample(enough) {
@@ -61,12 +74,7 @@ func (c *Converter) timeOrder() string {
 			}
 		}
 	}
-	for i, column := range c.Columns {
-		if ordered(times[int32(i)]) {
-			return column.Name
-		}
-	}
-	return ""
+	return times
 }
 
 // sorted reports whether the rows in memory are sorted by their label.

@@ -53,6 +53,7 @@ type Choices struct {
 	Label, Weight         string
 	ID                    string // the column with the ids, for a nearest neighbor model
 	Text, Numbers, Ignore []string
+	History               []string // the columns of ids that get a history
 	Missing               []string
 	Decimal               string // "point", "comma" or empty
 	Zone                  string // of all times, NoZone, or empty to infer it for each column
@@ -127,6 +128,9 @@ func newSchema(t *table.Table, want Choices) (*schema, error) {
 	s.keepSome(want.kinds)
 	if !s.used() && !t.Endless {
 		return nil, s.noInput()
+	}
+	if err := s.chooseHistory(t, want.History); err != nil {
+		return nil, err
 	}
 	if want.NGrams && !want.Undeclared {
 		if err := s.chooseNGrams(); err != nil {

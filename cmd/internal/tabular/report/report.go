@@ -90,6 +90,8 @@ func Begin(r *training.Trainer, o examples.Order, out, diag io.Writer) *Report {
 		fmt.Fprintf(out, "The rows are sorted by %s, so they are learned in random order.\n", label)
 	case o.Sorted && o.Kept:
 		fmt.Fprintf(out, "The rows are sorted by %s. Models learn better from mixed rows, without --keep_order.\n", label)
+	case o.ForHistory:
+		fmt.Fprintln(out, "The rows are learned in their order, and each label counts as known at once. If yours come later, the figures are too good.")
 	case o.OrderedBy != "":
 		fmt.Fprintf(out, "The rows are in the order of %s, but are learned in random order, so only --test gives a fair figure. --keep_order keeps theirs.\n", display.Cut(o.OrderedBy, 40))
 	case o.Shuffled:
@@ -123,6 +125,9 @@ func (p *Report) describe(w io.Writer, r *training.Trainer) {
 		}
 		if c.Why != "" {
 			c.Use += ": " + c.Why
+		}
+		if c.History {
+			c.Use = "id with a history"
 		}
 		if c.NGrams {
 			c.Use += " with n-grams"

@@ -7,8 +7,9 @@ package history
 type clock struct {
 	now float64 // in seconds
 
-	recent [2]float64 // the times of the last two examples
-	timed  float64    // the number of examples that had a time
+	recent  [2]float64 // the times of the last two examples
+	timed   float64    // the number of examples that had a time
+	untimed float64    // the number of those without one since the last of these
 
 	// latest has the latest time of this generation of examples, and of the last one. Older ones are forgotten, so that a time
 	// in the future stops the clock only for a while.
@@ -27,6 +28,7 @@ func (c *clock) advance(time float64) {
 		c.recent, c.latest = [2]float64{time, time}, [2]float64{time, time}
 	}
 	c.timed++
+	c.untimed = 0
 
 	// The median of three ignores a single mistyped time.
 	low, high := min(c.recent[0], c.recent[1]), max(c.recent[0], c.recent[1])
@@ -41,13 +43,14 @@ func (c *clock) advance(time float64) {
 	c.latest[0] = max(c.latest[0], median)
 }
 
-// tick follows an example without a time.
+// tick follows an example without a time. It only counts if the data have no times, or no longer have any.
 func (c *clock) tick() {
-	if c.timed == 0 {
+	c.untimed++
+	if c.timed == 0 || c.untimed > generation {
 		c.now += untimedStep
 	}
 }
 
 func (c *clock) numbers() []*float64 {
-	return []*float64{&c.now, &c.recent[0], &c.recent[1], &c.timed, &c.latest[0], &c.latest[1]}
+	return []*float64{&c.now, &c.recent[0], &c.recent[1], &c.timed, &c.untimed, &c.latest[0], &c.latest[1]}
 }
