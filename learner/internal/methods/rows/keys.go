@@ -89,6 +89,13 @@ type Key struct {
 	_        [22]byte // aligns keys with cache lines
 }
 
+// NewKey returns a key without a declaration.
+func NewKey(name string) *Key {
+	key := &Key{Name: name, Hash: Hash(0, []byte(name)), spelling: &usualSpelling}
+	key.Array = key
+	return key
+}
+
 // Declared reports whether the key has a permanent kind.
 func (k *Key) Declared() bool { return k.kind != cell.Unknown && !k.guessed }
 
@@ -132,8 +139,7 @@ func (k *keys) named(name []byte) *Key {
 	if key := k.byName[string(name)]; key != nil {
 		return key
 	}
-	key := &Key{Name: string(name), Hash: Hash(0, name), spelling: &usualSpelling}
-	key.Array = key
+	key := NewKey(string(name))
 	if d := (*k.declarations)[key.Name]; d != nil && !(d.Guessed && d.Kind == cell.Ignored) {
 		key.kind, key.guessed, key.target, key.spelling = d.Kind, d.Guessed, d.Target, &d.Spelling
 		key.ngrams, key.sparse, key.history = d.NGrams, d.Sparse, d.History

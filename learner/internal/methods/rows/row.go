@@ -8,6 +8,7 @@ import (
 	"math"
 	"math/bits"
 	"math/rand/v2"
+	"slices"
 	"strconv"
 
 	"github.com/jubatus/jubatus-go/internal/cell"
@@ -30,9 +31,8 @@ type Row struct {
 	Batch   uint64  // how many examples have arrived together with it; 0 if it is learned like a call of its own
 	Memo    []byte  // what the model has noted when it predicted the row, if it has
 
-	// HasIDs reports whether it has a column with a history. Past is the encoded datum whose numbers Extend has added, or nil.
-	HasIDs bool
-	Past   []byte
+	HasIDs   bool // whether it has a column with a history
+	Extended bool // whether Extend has added the numbers that describe that
 
 	// Features are the numbers that a Lookahead has found for the categories, with 0 for the others. They
 	// are valid only while the model has that Numbering, which is 0 if there are none.
@@ -115,21 +115,22 @@ func (r *Row) keep(text []byte) []byte {
 	return r.text[start:len(r.text):len(r.text)]
 }
 
-// Extend adds the numbers of another row, in their usual order.
-func (r *Row) Extend(past *Row) {
-	r.Past = r.keep(past.Encoded)
-	own, more := len(r.Numbers), len(past.Numbers)
-	r.Numbers = append(r.Numbers, past.Numbers...)
+// Extend adds some numbers that are in no datum. It sorts them.
+func (r *Row) Extend(numbers []Number) {
+	r.Extended = true
+	slices.SortFunc(numbers, compareNumbers)
+	own, more := len(r.Numbers), len(numbers)
+	r.Numbers = append(r.Numbers, numbers...)
 	for own > 0 && more > 0 { // merge from the end
-		if compareNumbers(r.Numbers[own-1], past.Numbers[more-1]) > 0 {
+		if r.Numbers[own-1].Key.Hash > numbers[more-1].Key.Hash {
 			r.Numbers[own+more-1] = r.Numbers[own-1]
 			own--
 		} else {
-			r.Numbers[own+more-1] = past.Numbers[more-1]
+			r.Numbers[own+more-1] = numbers[more-1]
 			more--
 		}
 	}
-	copy(r.Numbers, past.Numbers[:more])
+	copy(r.Numbers, numbers[:more])
 }
 
 // Digits returns the category that a number stands for, in all its spellings.

@@ -61,7 +61,7 @@ func (m *Model) prepare(row *rows.Row, s *Scratch, learns bool) error {
 		return err
 	}
 
-	m.addPast(row, &s.past)
+	m.addPast(row, &s.past, learns)
 	if learns {
 		s.features.admission = m.admission(row)
 	}

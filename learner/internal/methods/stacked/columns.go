@@ -47,6 +47,7 @@ type column struct {
 	extent
 	features [numericFeatures]uint32 // caches the features of its numbers; 0 if one has not been looked up
 	past     bool                    // whether its numbers describe the past of ids, and so are from no datum
+	counting bool                    // whether they are counts in such a past
 	reported bool                    // whether the log says that values are dropped
 
 	common, sent tally // the tally as of the last MIX, and as of the last diff
@@ -130,7 +131,7 @@ func (t *catalog) enter(key string) int32 {
 	i, ok := t.numbers[key]
 	if !ok {
 		i = int32(len(t.columns))
-		t.columns = append(t.columns, column{extent: noExtent, numeric: -1, frequent: -1, past: isPast(key)})
+		t.columns = append(t.columns, column{extent: noExtent, numeric: -1, frequent: -1, past: isPast(key), counting: isCount(key)})
 		t.keys = append(t.keys, key)
 		t.numbers[key] = i
 	}
@@ -215,6 +216,12 @@ func (c *column) addNumber(n *rows.Number) {
 // In a column with many different values, only one row in crowdedSample counts for the frequent ones.
 // Replacing a counter for nearly every value would cost more than learning from it.
 const crowded, crowdedSample = 100, 16
+
+// isCrowded reports whether the column of a key has had many different values.
+func (t *catalog) isCrowded(key *rows.Key) bool {
+	c := t.find(key)
+	return c != nil && c.tally[crowdedAt] > crowded
+}
 
 // addFrequent counts a category, or a member of a set. sampled reports whether crowded columns count the row.
 func (t *catalog) addFrequent(c *column, key *rows.Key, value []byte, sampled bool) {

@@ -85,25 +85,31 @@ func (m *Model) hideDates(index int32, hidden bool) bool {
 	return true
 }
 
+// hides reports whether the experts must not see the numbers of a column. The counts in a history rise and fall with the labels
+// that have arrived, so they would tell the date, too.
+func (t *catalog) hides(c *column) bool { return t.hidden != nil && (c.counting || c.datesHidden()) }
+
 // listHidden notes the inputs that the network must ignore. Its ring has rows from before the dates were hidden, and it would
 // otherwise learn that a row without a date has the quick label.
 func (t *catalog) listHidden() {
-	var hidden deep.Inputs
-	for i := range t.columns {
-		c := &t.columns[i]
-		if !c.datesHidden() || c.numeric < 0 {
-			continue
-		}
-		hidden.Columns = append(hidden.Columns, uint32(c.numeric))
-		key := rows.Key{Hash: hashOf(t.keys[i])}
-		for month := time.January; month <= time.December; month++ {
-			hidden.Categories = append(hidden.Categories, deep.Slot(derived(&key, monthFeature+int(month))))
-		}
+	t.hidden = nil
+	if t.hiddenDates() == nil {
+		return
 	}
 
-	t.hidden = nil
-	if len(hidden.Columns) > 0 {
-		t.hidden = &hidden
+	t.hidden = new(deep.Inputs)
+	for i := range t.columns {
+		c := &t.columns[i]
+		if t.hides(c) && c.numeric >= 0 {
+			t.hidden.Columns = append(t.hidden.Columns, uint32(c.numeric))
+		}
+		if !c.datesHidden() {
+			continue
+		}
+		key := rows.Key{Hash: hashOf(t.keys[i])}
+		for month := time.January; month <= time.December; month++ {
+			t.hidden.Categories = append(t.hidden.Categories, deep.Slot(derived(&key, monthFeature+int(month))))
+		}
 	}
 }
 

@@ -176,8 +176,12 @@ func (f *features) addCategories() {
 	}
 }
 
-// addInput gives a category to the network, if an earlier row had it.
+// addInput gives a category to the network, if an earlier row had it. The network cannot tell many ids apart, so where these
+// have a history, it gets only that.
 func (f *features) addInput(id uint32, key *rows.Key, hash uint64) {
+	if key.HasHistory() && f.model.catalog.isCrowded(key) {
+		return
+	}
 	if id != 0 && id <= f.model.settled {
 		f.inputs.Categories = append(f.inputs.Categories, deep.Slot(hash))
 		f.origins = append(f.origins, key)

@@ -38,12 +38,12 @@ type example struct {
 }
 
 // example counts a row, whose label or target has a hash.
-func (m *Model) example(row *rows.Row, truth uint64) example {
+func (m *Model) example(row *rows.Row, s *Scratch, truth uint64) example {
 	print := layers.Scramble(row.Print)
 	x := example{Row: row, truth: deep.Truth{Weight: 1}, surprise: -1}
 	x.kept = row.Encoded
-	if row.Past != nil {
-		m.rehearsal.kept = append(append(m.rehearsal.kept[:0], row.Encoded...), row.Past...)
+	if row.Extended {
+		m.rehearsal.kept = s.past.append(append(m.rehearsal.kept[:0], row.Encoded...))
 		x.kept = m.rehearsal.kept
 	}
 	x.duplicate, x.repeated = m.repeats.add(print, layers.Scramble(truth))
@@ -64,7 +64,7 @@ func (m *Model) example(row *rows.Row, truth uint64) example {
 // LearnLabel learns the label of the row that Begin has answered last with the scratch.
 func (m *Model) LearnLabel(row *rows.Row, s *Scratch, label []byte) {
 	m.dismissNetwork(s)
-	x := m.example(row, rows.Hash(0, label))
+	x := m.example(row, s, rows.Hash(0, label))
 	right := m.Find(label)
 	current := right >= 0 && len(s.Scores) == m.Labels() // whether the answer has the model's labels
 	if right < 0 {
@@ -154,7 +154,7 @@ func brier(p []float64, right int) float64 {
 // LearnValue is like LearnLabel for a regression.
 func (m *Model) LearnValue(row *rows.Row, s *Scratch, y float64) {
 	m.dismissNetwork(s)
-	x := m.example(row, math.Float64bits(y))
+	x := m.example(row, s, math.Float64bits(y))
 	t := &m.target
 	x.truth.Target = y
 	rank, bin := 0.0, 0
@@ -224,8 +224,8 @@ func (m *Model) finish(x *example, s *Scratch) {
 			m.watchLoss(x)
 		}
 		m.keep(x, s)
-		m.recordPast(x)
 	}
+	m.recordPast(x, &s.past)
 
 	// Rehearsals keep the earlier rows right, and slow down the learning of the new ones. During the warm-up, the reservoir
 	// may have little else than the burst itself.

@@ -23,8 +23,10 @@ type learner struct {
 }
 
 func newLearner(t *testing.T, o Options) *learner {
-	l := &learner{t: t, counts: map[string]uint64{}, reader: rows.NewReader(rows.NewSource(nil))}
-	o.Declarations = rows.NewSource(nil)
+	if o.Declarations == nil {
+		o.Declarations = rows.NewSource(nil)
+	}
+	l := &learner{t: t, counts: map[string]uint64{}, reader: rows.NewReader(o.Declarations)}
 	o.Count = func(label []byte) uint64 { return l.counts[string(label)] }
 	l.Model = New(o)
 	return l

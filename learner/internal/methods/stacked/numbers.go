@@ -94,7 +94,7 @@ func (f *features) placeNumbers() {
 		if c == nil || x.Time || x.Coded || c.coded() {
 			f.special = append(f.special, i)
 		}
-		if c == nil || c.numeric < 0 || t.numeric[c.numeric].Cuts() == 0 || c.datesHidden() {
+		if c == nil || c.numeric < 0 || t.numeric[c.numeric].Cuts() == 0 || t.hides(c) {
 			continue
 		}
 

@@ -48,9 +48,9 @@ func (m *Model) observe(x *example, s *Scratch) (reshaped bool) {
 		}
 
 		tracker, bin := t.shape(c, n.Key.Name), -1
-		if n.Time || c.hasUnixTimes() {
-			row := delay.Row{Time: n.X, Wild: tracker.Cuts() > 0 && tracker.Wild(n.X), Class: x.class, Batch: x.Batch}
-			switched := m.watchDelay(n.Key.Column, row)
+		isTime := n.Time || c.hasUnixTimes()
+		if isTime && tracker.Cuts() > 0 && !tracker.Wild(n.X) {
+			switched := m.watchDelay(n.Key.Column, delay.Row{Time: n.X, Class: x.class, Batch: x.Batch})
 			reshaped = reshaped || switched
 		}
 		if len(placed) > 0 && placed[0].Number == n {

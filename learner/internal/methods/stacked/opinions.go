@@ -52,7 +52,10 @@ func (m *Model) Predict(row *rows.Row, s *Scratch) (memo []byte, err error) {
 		values = []float64{m.target.Raw.Mean, m.target.Raw.Deviation, s.trend, s.beyond}
 	}
 	memo = flat.Append(flat.Append(mpack.AppendUint(memo, labels), answers), values)
-	return append(memo, row.Past...), nil
+	if row.Extended {
+		memo = s.past.append(memo)
+	}
+	return memo, nil
 }
 
 // pastInMemo returns the past in a memo of Predict, which is empty if the row had none.

@@ -3,10 +3,9 @@ package stacked
 import (
 	"iter"
 	"math"
-	"slices"
 	"strings"
 
-	"github.com/jubatus/jubatus-go/internal/cell"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/layers"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/rows"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/stacked/history"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -22,21 +21,27 @@ const pastInfix = "@history$"
 // isPast reports whether a key or the name of a feature is of the past of an id.
 func isPast(name string) bool { return strings.Contains(name, pastInfix) }
 
+// isCount reports whether a key is that of a count in a past.
+func isCount(key string) bool { return strings.Contains(key, pastInfix+"count") }
+
 // spanNames are those of the half-lives in keys.
 var spanNames = [history.Spans]string{"_3h", "_2d", "_30d", "_480d"}
 
 // maxIDs is the number of ids in a row that have a history.
 const maxIDs = 16
 
-// pastScratch is reusable memory for the past of a row.
+// pastScratch has the past of a row, and reusable memory.
 type pastScratch struct {
-	reader  *rows.Reader
-	row     rows.Row
-	pairs   []byte // the encoded numbers
-	n       int    // how many these are
-	name    []byte
-	encoded []byte
+	numbers []rows.Number
+	again   bool // whether the row is in the history already
+
+	keys   map[pastKey]*rows.Key
+	reader *rows.Reader
+	row    rows.Row
 }
+
+// pastKey is the parts of the key of a number in a past, such as card@history$rate_2d:fraud.
+type pastKey struct{ column, measure, span, subject string }
 
 // idsOf yields the ids of a row that have a history.
 func idsOf(row *rows.Row) iter.Seq[*rows.Category] {
@@ -54,59 +59,58 @@ func idsOf(row *rows.Row) iter.Seq[*rows.Category] {
 	}
 }
 
-// addPast gives a row its past, unless it has one: that of its prediction, or else the present one.
-func (m *Model) addPast(row *rows.Row, s *pastScratch) {
-	if !row.HasIDs || row.Past != nil {
+// addPast gives a row its past, unless it has one: that of its prediction, or else the present one. A row that is learned
+// a second time gets an empty one, because the present one has its label.
+func (m *Model) addPast(row *rows.Row, s *pastScratch, learns bool) {
+	if !row.HasIDs || row.Extended {
 		return
 	}
+
+	s.numbers = s.numbers[:0]
+	s.again = learns && len(row.Memo) == 0 && m.isLearnedEvent(row)
 	if len(row.Memo) > 0 {
-		s.extend(row, pastInMemo(row.Memo))
-		return
+		s.read(pastInMemo(row.Memo))
+	} else if !s.again {
+		for id := range idsOf(row) {
+			m.describeID(id, row, s)
+		}
 	}
-
-	s.pairs, s.n = s.pairs[:0], 0
-	for id := range idsOf(row) {
-		m.describeID(id, row, s)
-	}
-	s.encoded = mpack.AppendArrayHeader(mpack.AppendArrayHeader(s.encoded[:0], 2), 0) // a datum without strings
-	s.encoded = append(mpack.AppendArrayHeader(s.encoded, s.n), s.pairs...)
-	s.extend(row, s.encoded)
+	row.Extend(s.numbers)
 }
 
-// extend adds the numbers of an encoded datum to a row. Anything else adds none.
-func (s *pastScratch) extend(row *rows.Row, encoded []byte) {
-	if s.reader == nil {
-		s.reader = rows.NewReader(rows.NewSource(nil))
+// isLearnedEvent reports whether a row was learned lately. Without a time, only a run of equal rows shows that.
+func (m *Model) isLearnedEvent(row *rows.Row) bool {
+	if !m.repeats.has(layers.Scramble(row.Print)) {
+		return false
 	}
-	if s.reader.Read(nil, new(mpack.NewReader(encoded)), &s.row) == nil {
-		row.Extend(&s.row)
-	}
+	_, timed := m.catalog.eventTime(row)
+	return timed || m.repeats.streak >= chance
 }
 
-// describeID encodes the numbers that describe the past of an id.
+// describeID adds the numbers that describe the past of an id. Each takes about a twentieth of a row's time, so those that
+// would say little are left out.
 func (m *Model) describeID(c *rows.Category, row *rows.Row, s *pastScratch) {
-	id, table := history.ID(c.Hash), &m.past.Table
+	id, column, table := history.ID(c.Hash), c.Key.Name, &m.past.Table
 	examples, known := table.Past(id, history.Examples)
 	counts := examples.Sums()
-	for _, span := range [...]int{history.Days, history.Years} {
-		s.add(c.Key, math.Log1p(max(counts[span], 0)), "count", spanNames[span])
-	}
+	s.add(pastKey{column, "count", spanNames[history.Months], ""}, math.Log1p(max(counts[history.Months], 0)))
 	if !known {
 		return
 	}
-	s.add(c.Key, math.Log1p(examples.Age/60), "age")
 
 	// Unless an id is busy, its latest hours would only repeat its last example.
 	const busy = 2
 	shortest := history.Days
 	if counts[history.Hours] >= busy {
 		shortest = history.Hours
+		s.add(pastKey{column, "count", spanNames[shortest], ""}, math.Log1p(counts[shortest]))
 	}
+
 	if m.regression {
 		targets, _ := table.Past(id, targetSeries)
 		means := targets.Per(&examples)
 		for span := shortest; span < history.Spans; span++ {
-			s.add(c.Key, means[span], "mean", spanNames[span])
+			s.add(pastKey{column, "mean", spanNames[span], ""}, means[span])
 		}
 	}
 
@@ -118,7 +122,7 @@ func (m *Model) describeID(c *rows.Category, row *rows.Row, s *pastScratch) {
 			first = shortest
 		}
 		for span := first; span < history.Spans; span++ {
-			s.add(c.Key, min(rates[span], 1), "rate", spanNames[span], ":", label)
+			s.add(pastKey{column, "rate", spanNames[span], label}, min(rates[span], 1))
 		}
 	}
 
@@ -126,94 +130,52 @@ func (m *Model) describeID(c *rows.Category, row *rows.Row, s *pastScratch) {
 		sums, _ := table.Past(id, amountSeries(n.Key))
 		present, _ := table.Past(id, presenceSeries(n.Key))
 		if usual := sums.Per(&present)[history.Months]; usual > 0 {
-			s.add(c.Key, math.Abs(n.X)/usual, "ratio:", n.Key.Name)
+			s.add(pastKey{column, "ratio", "", n.Key.Name}, math.Abs(n.X)/usual)
 		}
 	}
 }
 
-// add encodes a number of the past of a column's id. The rest of its key has some parts.
-func (s *pastScratch) add(column *rows.Key, x float64, parts ...string) {
-	const largest = 1e14 // a larger number would be taken for an id
-	s.name = append(append(s.name[:0], column.Name...), pastInfix...)
-	for _, part := range parts {
-		s.name = append(s.name, part...)
+func (s *pastScratch) add(parts pastKey, x float64) {
+	const (
+		largest  = 1e14    // a larger number would be read as an id
+		keptKeys = 1 << 10 // labels and columns may come and go
+	)
+	key := s.keys[parts]
+	if key == nil {
+		if len(s.keys)%keptKeys == 0 {
+			s.keys = map[pastKey]*rows.Key{}
+		}
+		key = rows.NewKey(parts.String())
+		s.keys[parts] = key
 	}
-	s.pairs = mpack.AppendRaw(mpack.AppendArrayHeader(s.pairs, 2), s.name)
-	s.pairs = mpack.AppendFloat64(s.pairs, clip(x, largest))
-	s.n++
+	s.numbers = append(s.numbers, rows.Number{Key: key, X: clip(x, largest)})
 }
 
-// The series of an id, besides its examples.
-var targetSeries = history.SeriesOf(0)
-
-func labelSeries(label string) history.Series { return history.SeriesOf(rows.Hash(1, []byte(label))) }
-
-func amountSeries(key *rows.Key) history.Series { return history.SeriesOf(derived(key, 0)) }
-
-// presenceSeries counts the examples that have had a number.
-func presenceSeries(key *rows.Key) history.Series { return history.SeriesOf(derived(key, 1)) }
-
-// recordPast adds a learned example to the history of its ids.
-func (m *Model) recordPast(x *example) {
-	if !x.HasIDs {
-		return
+func (k pastKey) String() string {
+	name := k.column + pastInfix + k.measure + k.span
+	if k.subject == "" {
+		return name
 	}
-	m.chooseSubjects()
-	table, room := &m.past.Table, historyRoom(x.Limit)
-	if time, ok := m.catalog.eventTime(x.Row); ok {
-		table.Advance(time)
-	} else {
-		table.Tick()
-	}
-
-	for c := range idsOf(x.Row) {
-		if id := history.ID(c.Hash); table.Admits(id, room) {
-			m.recordID(id, x)
-		}
-	}
-	if !m.options.Shared { // the nodes of a cluster evict together, in a MIX
-		table.Evict(room)
-	}
+	return name + ":" + k.subject
 }
 
-func (m *Model) recordID(id history.ID, x *example) {
-	table, weight := &m.past.Table, x.truth.Weight
-	table.Add(id, history.Examples, weight)
-	if m.regression {
-		table.Add(id, targetSeries, weight*m.target.Plausible(x.truth.Target))
-	} else if label := m.labels.names[x.truth.Label]; slices.Contains(m.past.labels, label) {
-		table.Add(id, labelSeries(label), weight)
+// append appends the past as a datum.
+func (s *pastScratch) append(b []byte) []byte {
+	b = mpack.AppendArrayHeader(mpack.AppendArrayHeader(b, 2), 0) // no strings
+	b = mpack.AppendArrayHeader(b, len(s.numbers))
+	for _, n := range s.numbers {
+		b = mpack.AppendFloat64(mpack.AppendRaw(mpack.AppendArrayHeader(b, 2), n.Key.Name), n.X)
 	}
-
-	for n := range m.past.amountsOf(x.Row) {
-		table.Add(id, amountSeries(n.Key), weight*math.Abs(n.X))
-		table.Add(id, presenceSeries(n.Key), weight)
-	}
+	return b
 }
 
-// eventTime returns the time at which a row has happened. Other times, such as those of a birth or an expiry, vary much more
-// between rows. Where that does not decide, as for the sign-ups of a young service, the event is the later one.
-func (t *catalog) eventTime(row *rows.Row) (time float64, ok bool) {
-	var least float64 // the range of the chosen column
-	for i := range row.Numbers {
-		n := &row.Numbers[i]
-		c := t.find(n.Key)
-		if c == nil || !n.Time && !c.hasUnixTimes() {
-			continue
-		}
-		seconds, width := n.X, c.high-c.low
-		if !n.Time {
-			when, _ := cell.UnixTime(n.X)
-			seconds = cell.Seconds(when)
-			width *= seconds / n.X
-		}
-		if width == 0 { // a constant says nothing
-			width = math.MaxFloat32
-		}
-
-		if !ok || width < least/2 || width < 2*least && seconds > time {
-			time, least, ok = seconds, width, true
-		}
+// read sets the past to what append wrote. Anything else is an empty past, as for a row from before its column had a history.
+func (s *pastScratch) read(encoded []byte) {
+	if s.reader == nil {
+		s.reader = rows.NewReader(rows.NewSource(nil))
 	}
-	return time, ok
+	s.numbers = s.numbers[:0]
+	if s.reader.Read(nil, new(mpack.NewReader(encoded)), &s.row) == nil {
+		s.numbers = append(s.numbers, s.row.Numbers...)
+	}
 }

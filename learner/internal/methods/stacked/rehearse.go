@@ -36,8 +36,9 @@ func (m *Model) reread(datum []byte, convert func(*rows.Number)) (ok bool) {
 	if r.reader.Read(nil, &from, &r.row) != nil || m.catalog.resolve(&r.row) != nil {
 		return false
 	}
-	if r.row.HasIDs && from.Len() > 0 {
-		r.scratch.past.extend(&r.row, from.Rest())
+	if r.row.HasIDs {
+		r.scratch.past.read(from.Rest())
+		r.row.Extend(r.scratch.past.numbers)
 	}
 	for i := 0; i < len(r.row.Numbers) && convert != nil; i++ {
 		convert(&r.row.Numbers[i])

@@ -21,6 +21,19 @@ const (
 	chance       = 8 // the shortest streak that is no coincidence
 )
 
+// truthBits are those of an entry that are from the label or target.
+const truthBits = 0xff
+
+// has reports whether a row with a fingerprint was learned lately, although rows are mostly different.
+func (r *repeats) has(print uint64) bool {
+	if len(r.prints) == 0 || !r.mostlyDifferent() {
+		return false
+	}
+	return r.prints[print%recentPrints]&^truthBits == uint32(print>>32)&^truthBits
+}
+
+func (r *repeats) mostlyDifferent() bool { return 2*r.fresh >= r.rows }
+
 // add records a row, given its fingerprint and a hash of its label or target.
 //
 // It reports whether the row is a duplicate: it is known, like a fifth to four fifths of all rows. Fewer do little harm, and
@@ -29,7 +42,6 @@ const (
 // It also reports whether the row belongs to a further pass over the same data: many in a row were known with their labels or
 // targets, although rows are mostly different. Such a row is always a duplicate.
 func (r *repeats) add(print, truth uint64) (duplicate, pass bool) {
-	const truthBits = 0xff
 	if len(r.prints) == 0 {
 		r.prints = make([]uint32, recentPrints)
 	}
@@ -48,8 +60,7 @@ func (r *repeats) add(print, truth uint64) (duplicate, pass bool) {
 
 	// The rows of a pass count a little. So after many passes, rows are no longer mostly different, and are learned as usual.
 	const passes = 16
-	mostlyDifferent := 2*r.fresh >= r.rows
-	pass = r.streak >= chance && mostlyDifferent
+	pass = r.streak >= chance && r.mostlyDifferent()
 	if !pass || r.streak%passes == 0 {
 		r.rows++
 	}

@@ -93,6 +93,8 @@ func (d *Detector) judgeBlock(group int) Verdict {
 		return Open
 	}
 
+	d.slowest = slow.lag + 1
+
 	// The larger deviation stands for both, because a few examples understate theirs.
 	deviation := math.Sqrt(max(quick.squares/quick.rows, slow.squares/slow.rows))
 	standardError := deviation * math.Sqrt(1/quick.rows+1/slow.rows)
@@ -113,7 +115,6 @@ func (d *Detector) judgeBlock(group int) Verdict {
 	if !conclusive || !small {
 		return Open
 	}
-	d.equalLag = slow.lag + 1
 	d.suspect = suspect{}
 	d.endBlock()
 	return Equal
@@ -124,7 +125,6 @@ func (d *Detector) judgeBlock(group int) Verdict {
 func (d *Detector) judgeGap(quick, slow *sample, deviation float64) Verdict {
 	s := &d.suspect
 	s.gap = slow.lag - quick.lag
-	d.equalLag = 0
 	if !quick.advances() && !slow.advances() {
 		return Open
 	}

@@ -6,6 +6,7 @@
 package delay
 
 import (
+	"cmp"
 	"math"
 
 	"github.com/jubatus/jubatus-go/learner/internal/methods/stacked/flat"
@@ -15,7 +16,6 @@ import (
 // Row is what a detector needs to know of an example.
 type Row struct {
 	Time  float64
-	Wild  bool   // whether the time is probably mistyped
 	Class int    // the number of its label, or of the range of its target
 	Batch uint64 // how many examples have arrived together with it
 }
@@ -35,7 +35,7 @@ const groups = 8
 
 // Detector follows one column of times. The zero value has seen none. It has only numbers, so that it is easily stored.
 type Detector struct {
-	// These describe all examples whose times were not wild.
+	// These describe all examples.
 	rows     float64
 	earliest float64
 	counts   [groups]float64
@@ -46,24 +46,21 @@ type Detector struct {
 	block    block
 	suspect  suspect
 
-	// equalLag is the mean lag of the last block plus 1 if its delays were equal, and otherwise 0.
-	equalLag float64
+	// slowest is how far the slowest group has last lagged behind, plus 1. It is 0 until two groups have been compared.
+	slowest float64
 }
 
-// Add follows an example.
+// Add follows an example, whose time must not be wild.
 func (d *Detector) Add(row Row) Verdict {
 	group := row.Class % groups
 	d.block.add(group, row.Time, d.frontier.lag(row))
-	if !row.Wild {
-		d.count(group, row.Time)
-	}
+	d.count(group, row.Time)
 
 	verdict := d.judgeBlock(group)
-	if d.tailIsThin() {
-		d.equalLag = 0
-		return Unequal
+	if d.frontier.left > 0 { // the rest of a shuffled call may fill the tail
+		return verdict
 	}
-	return verdict
+	return cmp.Or(d.judgeTail(), verdict)
 }
 
 func (d *Detector) count(group int, time float64) {
@@ -78,10 +75,10 @@ func (d *Detector) count(group int, time float64) {
 	d.followTail(group, time)
 }
 
-// Overrules reports whether the column has shown equal delays, and is nearer to the time of the events than another one. The
-// other is then something like the date of a sign-up, and what it tells about the labels is true.
+// Overrules reports whether no label arrives late enough to explain the gap in another column. That is then something like the
+// date of a sign-up, and what it tells about the labels is true.
 func (d *Detector) Overrules(other *Detector) bool {
-	return d.equalLag > 0 && d.span() > 0 && d.equalLag < other.suspect.gap/2
+	return d.slowest > 0 && d.span() > 0 && d.slowest < other.suspect.gap/2
 }
 
 // span returns the time from the earliest example to the latest one.
@@ -127,8 +124,8 @@ const longAgo = 1e20
 func (d *Detector) numbers() []*float64 {
 	t, f, s := &d.tail, &d.frontier, &d.suspect
 	all := []*float64{
-		&d.rows, &d.earliest, &d.equalLag, &d.block.rows,
-		&t.major, &t.rows, &t.since, &t.first, &t.last,
+		&d.rows, &d.earliest, &d.slowest, &d.block.rows,
+		&t.major, &t.rows, &t.since, &t.first, &t.last, &t.verdicts,
 		&f.blocks[0], &f.blocks[1], &f.beforeCall, &f.size, &f.left,
 		&s.gap, &s.quickTime,
 	}

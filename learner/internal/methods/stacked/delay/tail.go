@@ -7,6 +7,7 @@ type tail struct {
 	rows        float64
 	first, last float64 // their earliest and latest time
 	since       float64 // the number of all examples from the tail's first one on
+	verdicts    float64 // how often it has been found thin
 }
 
 // followTail adds an example that has been counted.
@@ -32,23 +33,36 @@ func (d *Detector) followTail(group int, time float64) {
 	}
 }
 
-// tailIsThin reports whether the tail has far fewer examples than its time would usually have.
-func (d *Detector) tailIsThin() bool {
+// judgeTail compares the tail's examples with those that its time would usually have.
+func (d *Detector) judgeTail() Verdict {
 	const (
-		enough = 16 // examples
-		thin   = 1.0 / 3
+		enough     = 16 // examples
+		thin, full = 1.0 / 3, 2.0 / 3
 	)
 	t := &d.tail
 	major := int(t.major)
-	if t.rows < enough || 2*d.counts[major] <= d.rows {
-		return false
+	usualSpan := d.latest[major] - d.earliest
+	if t.rows < enough || usualSpan <= 0 {
+		return Open
 	}
 
 	// If other examples arrive in between, the order is random, and the tail is a part of only those since its first one.
-	compared := t.since
-	if t.since == t.rows {
+	compared, unbroken := t.since, t.since == t.rows
+	if unbroken {
 		compared = d.rows
 	}
-	usualSpan := d.latest[major] - d.earliest
-	return usualSpan > 0 && t.rows*usualSpan < thin*compared*(t.last-t.first)
+	usual := (compared - t.rows) * (t.last - t.first) / usualSpan
+	if t.rows < thin*usual && 2*d.counts[major] > d.rows {
+		t.verdicts++
+		d.suspect.gap = t.last - d.latest[major]
+		d.slowest = d.suspect.gap + 1
+		return Unequal
+	}
+
+	// The first examples of a shuffled file look thin, too, until the others have come.
+	if t.verdicts > 0 && unbroken && t.rows > full*usual {
+		t.verdicts = 0
+		return Equal
+	}
+	return Open
 }

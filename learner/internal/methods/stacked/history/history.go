@@ -81,18 +81,18 @@ func (t *Table) find(k key) (sum sums, ok bool) {
 // Past is what a series of an id has summed up.
 type Past struct {
 	sums
-	Age float64 // the seconds since its last example
+	now float64
 }
 
 // Past returns that of a series, if there is one.
 func (t *Table) Past(id ID, s Series) (p Past, ok bool) {
 	p.sums, ok = t.find(id.key(s))
-	p.Age = max(t.clock.now-p.at, 0)
+	p.now = t.clock.now
 	return p, ok
 }
 
 // Sums returns the sums for each half-life, as they have faded by now.
-func (p *Past) Sums() [Spans]float64 { return p.fadedTo(p.at + p.Age) }
+func (p *Past) Sums() [Spans]float64 { return p.fadedTo(p.now) }
 
 // Per returns the sums divided by those of the series that has counted their examples, or 0 where that is 0.
 func (p *Past) Per(counts *Past) (means [Spans]float64) {
@@ -106,11 +106,8 @@ func (p *Past) Per(counts *Past) (means [Spans]float64) {
 	return means
 }
 
-// bytesPerSeries is the memory for one series of an id, with its place in the index.
-const bytesPerSeries = 64
-
 // Bytes returns about how much memory the table takes.
-func (t *Table) Bytes() float64 { return bytesPerSeries * float64(len(t.common.keys)+len(t.own.keys)) }
+func (t *Table) Bytes() float64 { return t.common.bytes() + t.own.bytes() }
 
 // Evicted returns how many ids have been dropped for lack of memory.
 func (t *Table) Evicted() float64 { return t.evicted }
@@ -118,7 +115,7 @@ func (t *Table) Evicted() float64 { return t.evicted }
 // Admits reports whether an id may be added to. A shared table evicts only in a MIX, so until then it refuses new ids
 // beyond a number of bytes.
 func (t *Table) Admits(id ID, room float64) bool {
-	full := t.Shared && room > 0 && bytesPerSeries*float64(len(t.own.keys)) > room/4
+	full := t.Shared && room > 0 && t.own.bytes() > room/4
 	return !full || t.own.find(id.key(Examples)) != nil
 }
 
@@ -126,7 +123,7 @@ func (t *Table) Admits(id ID, room float64) bool {
 func (t *Table) Evict(room float64) {
 	const kept = 0.75 // of the room, so that evictions are rare
 	s := &t.common
-	if room == 0 || bytesPerSeries*float64(len(s.keys)) <= room {
+	if room == 0 || s.bytes() <= room {
 		return
 	}
 
@@ -135,20 +132,20 @@ func (t *Table) Evict(room float64) {
 		rank float64
 		id   key
 	}
-	ranks := make([]ranked, len(s.keys))
-	for i, k := range s.keys {
-		ranks[i] = ranked{s.rank(key(k).counts()), key(k).counts()}
+	ranks := make([]ranked, len(s.entries))
+	for i, e := range s.entries {
+		ranks[i] = ranked{s.rank(e.key.counts()), e.key.counts()}
 	}
 	compare := func(a, b ranked) int { return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(a.id, b.id)) }
 	sorted := slices.Clone(ranks)
 	slices.SortFunc(sorted, compare)
-	lastDropped := sorted[len(sorted)-1-int(kept*room/bytesPerSeries)]
+	lastDropped := sorted[len(sorted)-1-int(kept*room/bytesPerEntry)]
 
 	var rest store
-	for i, k := range s.keys {
+	for i, e := range s.entries {
 		if compare(ranks[i], lastDropped) > 0 {
-			rest.add(key(k), &s.sums[i])
-		} else if key(k) == ranks[i].id {
+			rest.add(e.key, &e.sums)
+		} else if e.key == ranks[i].id {
 			t.evicted++
 		}
 	}

@@ -4,8 +4,6 @@ import (
 	"math"
 
 	"github.com/jubatus/jubatus-go/learner/internal/base/fastexp"
-	"github.com/jubatus/jubatus-go/learner/internal/methods/stacked/flat"
-	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
 const (
@@ -46,7 +44,7 @@ type sums struct {
 func (s *sums) fadedTo(time float64) (values [Spans]float64) {
 	for i, x := range s.values {
 		values[i] = float64(x)
-		if time > s.at {
+		if time > s.at && x != 0 {
 			values[i] *= fastexp.Of((s.at - time) * math.Ln2 / halfLives[i])
 		}
 	}
@@ -61,62 +59,3 @@ func (s *sums) add(other *sums) {
 		s.values[i] = float32(min(max(own[i]+more[i], -largestSum), largestSum))
 	}
 }
-
-// store has sums by their keys, in the order in which they were added. The zero value is empty.
-type store struct {
-	places map[key]int32
-	keys   []uint64
-	sums   []sums
-}
-
-// find returns the sums with a key, or nil.
-func (s *store) find(k key) *sums {
-	if i, ok := s.places[k]; ok {
-		return &s.sums[i]
-	}
-	return nil
-}
-
-func (s *store) add(k key, more *sums) {
-	if own := s.find(k); own != nil {
-		own.add(more)
-		return
-	}
-	if s.places == nil {
-		s.places = map[key]int32{}
-	}
-	s.places[k] = int32(len(s.keys))
-	s.keys, s.sums = append(s.keys, uint64(k)), append(s.sums, *more)
-}
-
-func (s *store) addAll(other *store) {
-	for i, k := range other.keys {
-		s.add(key(k), &other.sums[i])
-	}
-}
-
-// append appends [keys, times, values].
-func (s *store) append(b []byte) []byte {
-	times, values := make([]float64, len(s.sums)), make([]float32, 0, Spans*len(s.sums))
-	for i := range s.sums {
-		times[i] = s.sums[i].at
-		values = append(values, s.sums[i].values[:]...)
-	}
-	return flat.Append(flat.Append(flat.Append(mpack.AppendArrayHeader(b, 3), s.keys), times), values)
-}
-
-func readStore(d *mpack.Decoder) (s store) {
-	d.ArrayOf(3)
-	keys, times, values := flat.Read[uint64](d), flat.Within[float64](d, largestTime), flat.Within[float32](d, 2*largestSum)
-	if !flat.Require(d, len(times) == len(keys) && len(values) == Spans*len(keys)) {
-		return s
-	}
-	s = store{make(map[key]int32, len(keys)), make([]uint64, 0, len(keys)), make([]sums, 0, len(keys))}
-	for i, k := range keys {
-		s.add(key(k), &sums{times[i], [Spans]float32(values[Spans*i:])})
-	}
-	return s
-}
-
-// largestTime limits the times in stored data.
-const largestTime = 1e20
