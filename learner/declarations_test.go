@@ -12,6 +12,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/testkit/disktest"
 	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
+	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
 	"github.com/jubatus/jubatus-go/rpc"
 )
@@ -389,5 +390,47 @@ func TestMissedLoadOfPoints(t *testing.T) {
 		if got := startWithState().must(t, "get_config", ""); got != points(usersDates) {
 			t.Errorf("the configuration is %v", got)
 		}
+	})
+}
+
+// A restart keeps the model for a new declaration, unless it has learned the column with another kind. So does load.
+func TestUsersDeclarationsForATrainedModel(t *testing.T) {
+	t.Parallel()
+	nettest.Simulate(t, func(t *testing.T) {
+		state := t.TempDir()
+		declare := func(columns, state string) []func(*Options) {
+			text := `{"edition": 3, "method": "adaptive", "columns": {` + columns + `}}`
+			return []func(*Options){configFile(t, text), func(o *Options) { o.Type, o.State = "classifier", state }}
+		}
+		r := start(t, declare(``, state)...)
+		var examples []any
+		for i := range 200 {
+			examples = append(examples, []any{fmt.Sprint(i%2 == 0), []any{[]any{}, []any{[]any{"x", i % 2}, []any{"y", i % 7}}, []any{}}})
+		}
+		r.must(t, "train", "", examples)
+		r.must(t, "save", "", "m")
+		file, err := os.ReadFile(r.files.saved.Load().path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		labels, size := r.labels(t), len(engine.AppendState(nil, r.engine))
+		r.stop(t)
+
+		prepare(t, declare(`"x": "category"`, state)...).fails(t)
+		other := start(t, declare(`"x": "category"`, "")...)
+		other.place(t, file)
+		if _, failure := other.call(t, "load", "", "nightly"); !strings.Contains(failure, `has learned the column "x"`) {
+			t.Errorf("load fails with %q", failure)
+		}
+
+		r = start(t, declare(`"x": "ignored", "code": "category"`, state)...)
+		ask := func(x float64) string { return fmt.Sprint(r.must(t, "classify", "", []any{numbered(x)})) }
+		if r.labels(t) != labels || ask(0) != ask(1) {
+			t.Errorf("the model has the labels %s, and answers %s and %s", r.labels(t), ask(0), ask(1))
+		}
+		if now := len(engine.AppendState(nil, r.engine)); now > size-200*8 {
+			t.Errorf("the network keeps its rows with the column: the state has %d of %d bytes", now, size)
+		}
+		r.must(t, "train", "", examples)
 	})
 }

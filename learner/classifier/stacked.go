@@ -139,6 +139,8 @@ func (e *stackedEngine) train(label []byte, row *rows.Row, s *stacked.Scratch, b
 		if x := e.judge(label, s); e.quality.Add(label, x) {
 			e.keepMistake(label, x, row)
 		}
+	}
+	if !batched || e.outgrown(row) {
 		e.remember(label, row, s.Scores, e.model.Label)
 	}
 	e.learn(label, row, s)

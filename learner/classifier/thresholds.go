@@ -19,11 +19,15 @@ func (e *stackedEngine) remember(label []byte, row *rows.Row, scores []float64, 
 
 // note is like remember for an example of a batch, whose answers count when it has been learned (shared lock).
 func (e *stackedEngine) note(b *prequential.Batch, label []byte, row *rows.Row, s *stacked.Scratch) {
-	if len(s.Scores) > 1 {
+	if len(s.Scores) > 1 && !e.outgrown(row) {
 		var a calibration.Answer
 		a.Set(label, row.Weight, s.Scores, e.model.Label)
 		b.Notes = a.Append(b.Notes)
 	}
+}
+
+func (e *stackedEngine) outgrown(row *rows.Row) bool {
+	return calibration.OutgrownBy(row.Batch, e.model.Examples())
 }
 
 func (e *stackedEngine) getThresholds(out, label []byte) ([]byte, error) {

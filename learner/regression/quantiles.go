@@ -19,6 +19,10 @@ func (e *stackedEngine) remember(target float64, x prequential.Estimate) {
 	}
 }
 
+func (e *stackedEngine) outgrown(row *rows.Row) bool {
+	return calibration.OutgrownBy(row.Batch, e.model.Examples())
+}
+
 // withRange gives a sample of the estimates their ranges, for the evaluation (shared lock).
 func (e *stackedEngine) withRange(x prequential.Estimate) prequential.Estimate {
 	if e.quality != nil && !x.None {

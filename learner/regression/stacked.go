@@ -86,7 +86,9 @@ func (e *stackedEngine) train(target float64, row *rows.Row, s *stacked.Scratch,
 		if e.quality.Add(target, x) {
 			e.keepMistake(target, x.Value, row)
 		}
-		e.remember(target, x)
+	}
+	if !batched || e.outgrown(row) {
+		e.remember(target, e.answer(s))
 	}
 	e.model.LearnValue(row, s, target)
 	return nil
@@ -119,7 +121,7 @@ func (e *stackedEngine) preview(b *prequential.Batch, target float64, row *rows.
 	if e.quality.Hold(b, target, x) {
 		e.keepMistake(target, x.Value, row)
 	}
-	if !x.None {
+	if !e.outgrown(row) {
 		b.Notes = calibration.Pair{Estimate: x.Value, Target: target}.Append(b.Notes)
 	}
 }

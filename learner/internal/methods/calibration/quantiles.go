@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	// neighbors is the number of pairs with similar estimates whose errors give the quantiles of an estimate.
-	neighbors = 200
+	// The quantiles of an estimate come from the errors of the fifth of the pairs with the nearest estimates, within these limits.
+	fewestNeighbors, neighbors = 60, 200
 	// fewestPairs puts two errors on each side of the 90 % range.
 	fewestPairs = 40
 	// maxLevels bounds the result for each datum.
@@ -61,7 +61,7 @@ func (e *Errors) Check() error {
 	if len(e.pairs) >= fewestPairs {
 		return nil
 	}
-	return fmt.Errorf("%w: it has %d, and needs %d. Each example that it learns adds one, except in its first call",
+	return fmt.Errorf("%w: it has %d, and needs %d. Each example that it learns adds one",
 		outcome.TooFewErrors, len(e.pairs), fewestPairs)
 }
 
@@ -85,7 +85,7 @@ type spread struct {
 
 func (e *Errors) spread(estimate float64, memory []float64) spread {
 	x := e.sorted()
-	n := min(neighbors, len(x.pairs))
+	n := min(max(len(x.pairs)/5, fewestNeighbors), neighbors, len(x.pairs))
 
 	// Of many pairs with the same estimate, this takes the latest.
 	below, upTo := x.below(estimate), x.upTo(estimate)

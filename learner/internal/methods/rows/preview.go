@@ -27,7 +27,9 @@ func (c *training[H, S]) preview() error {
 		}
 		c.call.RLock()
 		defer c.call.Unlock()
-		c.model.Preview(c.held, head, c.borrow(row), &c.scratch)
+		row = c.borrow(row)
+		row.Batch = uint64(c.length)
+		c.model.Preview(c.held, head, row, &c.scratch)
 		return nil
 	})
 }
