@@ -23,7 +23,7 @@ const (
 // stream is a table in time order, with the label last.
 type stream struct {
 	name       string
-	folder     string // of the data sets; "online" if it is empty
+	folder     string // among the data, if it is not online
 	regression bool
 	series     []string // the columns that identify a series, if there are several
 	copied     string   // an input that is itself an estimate of the target, if any
