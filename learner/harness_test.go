@@ -33,6 +33,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/mix"
 	"github.com/jubatus/jubatus-go/learner/nearestneighbor"
 	"github.com/jubatus/jubatus-go/learner/recommender"
+	"github.com/jubatus/jubatus-go/learner/regression"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -52,6 +53,7 @@ const (
 
 // factories are the engines of test nodes. That of type stat is a fake.
 var factories = map[string]engine.Factory{
+	"regression": regression.New,
 	"classifier": classifier.New, "clustering": clustering.New,
 	"graph": graph.New, "nearest_neighbor": nearestneighbor.New, "recommender": recommender.New, "stat": newSums,
 }

@@ -2,8 +2,11 @@ package quality
 
 import (
 	"slices"
+	"sync/atomic"
 	"testing"
+	"time"
 
+	"github.com/jubatus/jubatus-go/learner/embedded"
 	"github.com/jubatus/jubatus-go/rpc/client"
 )
 
@@ -26,7 +29,15 @@ func TestQualityOfRanges(t *testing.T) {
 // percentInRange returns how many of the targets after the first chunks are within the range that their rows had.
 func (s *stream) percentInRange(t *testing.T, way feedback) float64 {
 	const chunk, skipped = 48, 50 * 48
-	ctx, model := t.Context(), inProcess(t, "regression", "adaptive").Regression("")
+
+	// A chunk takes a minute. With the real clock, the sample of the evaluation would depend on the speed of the machine.
+	var minutes atomic.Int64
+	now := func() time.Time { return time.Unix(1e9+60*minutes.Load(), 0) }
+	c, err := embedded.Open(embedded.Config{Type: "regression", Text: example(t, "regression", "adaptive"), Now: now})
+	must(t, err)
+	defer c.Close()
+
+	ctx, model := t.Context(), c.Regression("")
 	inside := 0
 	for first := 0; first < len(s.rows); first += chunk {
 		targets := s.targets[first:min(first+chunk, len(s.rows))]
@@ -45,6 +56,7 @@ func (s *stream) percentInRange(t *testing.T, way feedback) float64 {
 			}
 		}
 		teachChunk(t, model, data, targets, way)
+		minutes.Add(1)
 	}
 	return 100 * float64(inside) / float64(len(s.rows)-skipped)
 }

@@ -52,6 +52,31 @@ func TestUpdateChoosesTheEdition(t *testing.T) {
 	})
 }
 
+func TestUpdateOfColumns(t *testing.T) {
+	withModel(t, "classifier", nil, func(s *schedule, l *ledgertest.Ledger) {
+		declaring := func(columns string) string {
+			return `{"edition": 3, "method": "adaptive", "columns": {` + columns + `}}`
+		}
+		update := func(columns string) []string {
+			return []string{"update", "main", "--yes", "--config", s.file(declaring(columns))}
+		}
+		s.says("loses what it has learned", update(``)...)
+		s.update(l, 2)
+		const key = `"x"` // the column of the updates
+
+		s.refuses("has learned the column "+key, update(key+`: "category"`)...)
+		s.hasConfig(declaring(``))
+		s.says("keeps what it has learned", update(key+`: "ignored", "code": "category"`)...)
+		s.warns(false, "keeps its own declarations")
+
+		// The model keeps a declaration that the stored configuration has lost.
+		s.says("keeps what it has learned", update(key+`: "ignored"`)...)
+		s.warns(true, `keeps its own declarations of "code"`)
+		s.refuses(`"code" with other declarations`, update(`"code": "number"`)...)
+		s.has(l, 2)
+	})
+}
+
 // warns demands that some command has printed a warning with a text, or that none has.
 func (s *schedule) warns(want bool, part string) {
 	s.t.Helper()
