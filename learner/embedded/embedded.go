@@ -27,7 +27,6 @@ import (
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/engines"
-	"github.com/jubatus/jubatus-go/learner/evaluation"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/client"
 )
@@ -109,12 +108,12 @@ func (m *model) Settle() {
 	}
 }
 
-// Test implements evaluation.Tester. An engine without quantiles has no ranges.
-func (m *model) Test(pairs []evaluation.Pair) evaluation.Coverage {
-	if e, ok := m.engine.(evaluation.Tester); ok {
+// Test implements typed.Tester. An engine without quantiles has no ranges.
+func (m *model) Test(pairs []typed.Pair) typed.Coverage {
+	if e, ok := m.engine.(typed.Tester); ok {
 		return e.Test(pairs)
 	}
-	return evaluation.Coverage{}
+	return typed.Coverage{}
 }
 
 // Close implements client.Transport.

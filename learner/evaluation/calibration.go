@@ -11,16 +11,7 @@ type (
 	Threshold = calibration.Threshold
 	// Ranking makes thresholds from the answers to a test.
 	Ranking = calibration.Ranking
-	// Pair is a regression's estimate for an example, and its target.
-	Pair = calibration.Pair
-	// Coverage says how often the 90 % range was right.
-	Coverage = calibration.Coverage
 )
-
-// Tester is a regression in this process whose quantiles can come from the errors of a test. No call may be in progress.
-type Tester interface {
-	Test(pairs []Pair) Coverage
-}
 
 // MergeThresholds appends the result of get_thresholds for a cluster, given those of its servers.
 func MergeThresholds(out []byte, results [][]byte) ([]byte, error) {

@@ -3,6 +3,7 @@ package regression
 import (
 	"cmp"
 
+	"github.com/jubatus/jubatus-go/internal/wire/typed"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/calibration"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/prequential"
@@ -48,7 +49,7 @@ func (e *stackedEngine) estimateQuantiles(call *engine.Call) error {
 	})(call)
 }
 
-// Test implements evaluation.Tester.
-func (e *stackedEngine) Test(pairs []calibration.Pair) calibration.Coverage {
+// Test implements typed.Tester.
+func (e *stackedEngine) Test(pairs []typed.Pair) typed.Coverage {
 	return e.errors.Test(pairs)
 }

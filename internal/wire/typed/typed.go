@@ -45,3 +45,14 @@ func From(ctx context.Context) Batch {
 	b, _ := ctx.Value(key{}).(Batch)
 	return b
 }
+
+// Tester is a regression whose quantiles can come from the errors of a test. No call may be in progress.
+type Tester interface {
+	Test(pairs []Pair) Coverage
+}
+
+// Pair is a regression's estimate for an example, and its target.
+type Pair struct{ Estimate, Target float64 }
+
+// Coverage says how often the 90 % range was right.
+type Coverage struct{ Ranges, Right int }

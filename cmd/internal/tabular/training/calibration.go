@@ -6,6 +6,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/estimator"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/score"
+	"github.com/jubatus/jubatus-go/internal/wire/typed"
 	"github.com/jubatus/jubatus-go/learner/evaluation"
 )
 
@@ -14,7 +15,7 @@ type calibration struct {
 	model         *estimator.Model
 	probabilities bool // whether a classifier's scores are
 	ranking       evaluation.Ranking
-	pairs         []evaluation.Pair // the latest
+	pairs         []typed.Pair // the latest
 }
 
 // testedPairs is the number of a test's last rows whose ranges are checked.
@@ -37,7 +38,7 @@ func (t *calibration) add(x examples.Truth, a estimator.Answer) {
 	switch {
 	case t == nil:
 	case t.model.Type == "regression":
-		t.pairs = append(t.pairs[max(len(t.pairs)+1-testedPairs, 0):], evaluation.Pair{Estimate: a.Value, Target: x.Value})
+		t.pairs = append(t.pairs[max(len(t.pairs)+1-testedPairs, 0):], typed.Pair{Estimate: a.Value, Target: x.Value})
 	case len(a.Chosen) > 0:
 		rare := a.Chosen[0]
 		probability := rare.Share
@@ -54,7 +55,7 @@ func (t *calibration) finish(ctx context.Context, c *Candidate) {
 	if t == nil {
 		return
 	}
-	if tester, ok := t.model.Transport().(evaluation.Tester); ok && c.Tested != nil {
+	if tester, ok := t.model.Transport().(typed.Tester); ok && c.Tested != nil {
 		c.Coverage = tester.Test(t.pairs)
 	}
 

@@ -17,7 +17,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/score"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
 	"github.com/jubatus/jubatus-go/docs"
-	"github.com/jubatus/jubatus-go/learner/evaluation"
+	"github.com/jubatus/jubatus-go/internal/wire/typed"
 	"github.com/jubatus/jubatus-go/learner/newmodel"
 )
 
@@ -53,7 +53,7 @@ type Candidate struct {
 	Learned                *score.Score        // of every row before it was learned; nil for a model without labels
 	Tested                 *score.Score        // of the test; nil if there is none
 	Rare                   *score.Rare         // nil unless a classifier has a rare label
-	Coverage               evaluation.Coverage // of a regression's ranges in the test
+	Coverage               typed.Coverage      // of a regression's ranges in the test
 	Skipped, Weightless    int                 // rows without a label or an id, and with the weight 0
 	Warnings, TestWarnings []string
 	Err                    error // why the method is not comparable

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
+	"github.com/jubatus/jubatus-go/internal/wire/typed"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -159,7 +160,11 @@ func TestTest(t *testing.T) {
 	for rows, want := range map[int]struct{ ranges, pairs int }{150: {150, 650}, 1000: {1000 - fewestPairs, 1000}} {
 		var e Errors
 		observe(&e, 0, 500)
-		c := e.Test(noisy(1, rows))
+		var test []typed.Pair
+		for _, p := range noisy(1, rows) {
+			test = append(test, typed.Pair(p))
+		}
+		c := e.Test(test)
 		if share := float64(c.Right) / float64(c.Ranges); c.Ranges != want.ranges || len(e.pairs) != want.pairs || share < 0.8 || share == 1 {
 			t.Errorf("a test of %d rows has %+v, and leaves %d pairs", rows, c, len(e.pairs))
 		}

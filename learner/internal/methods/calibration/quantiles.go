@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
+	"github.com/jubatus/jubatus-go/internal/wire/typed"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -169,12 +170,9 @@ func (e *Errors) SampledRange(estimate float64, now func() time.Time) Range {
 	return e.Range(estimate)
 }
 
-// Coverage says how often the 90 % range was right.
-type Coverage struct{ Ranges, Right int }
-
 // Test adds the pairs of a test, and checks each against the range that it had before. If they are enough, they replace the
 // others: rows that are learned in random order have smaller errors than later rows do.
-func (e *Errors) Test(pairs []Pair) (c Coverage) {
+func (e *Errors) Test(pairs []typed.Pair) (c typed.Coverage) {
 	if len(pairs) >= neighbors {
 		e.Clear()
 	}
@@ -185,7 +183,7 @@ func (e *Errors) Test(pairs []Pair) (c Coverage) {
 				c.Right++
 			}
 		}
-		e.Add(p)
+		e.Add(Pair(p))
 	}
 	return c
 }
