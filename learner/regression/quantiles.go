@@ -3,6 +3,7 @@ package regression
 import (
 	"cmp"
 
+	"github.com/jubatus/jubatus-go/internal/wire/typed"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/calibration"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/prequential"
@@ -17,6 +18,10 @@ func (e *stackedEngine) remember(target float64, x prequential.Estimate) {
 	if e.quality != nil && !x.None {
 		e.errors.Add(calibration.Pair{Estimate: x.Value, Target: target})
 	}
+}
+
+func (e *stackedEngine) outgrown(row *rows.Row) bool {
+	return calibration.OutgrownBy(row.Batch, e.model.Examples())
 }
 
 // withRange gives a sample of the estimates their ranges, for the evaluation (shared lock).
@@ -44,7 +49,7 @@ func (e *stackedEngine) estimateQuantiles(call *engine.Call) error {
 	})(call)
 }
 
-// Test implements evaluation.Tester.
-func (e *stackedEngine) Test(pairs []calibration.Pair) calibration.Coverage {
+// Test implements typed.Tester.
+func (e *stackedEngine) Test(pairs []typed.Pair) typed.Coverage {
 	return e.errors.Test(pairs)
 }
