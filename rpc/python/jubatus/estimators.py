@@ -30,7 +30,7 @@ _WEIGHT = _modelfile.WEIGHT
 _MAX_DECLARATIONS = 1 << 15  # the limit of a configuration
 
 # The attributes of a fitted estimator. is_fitted_ is set last and removed first, because queries take no lock.
-_LEARNED = ("is_fitted_", "_model", "_columns", "_declared", "_weighted", "_spellings", "classes_", "n_features_in_",
+_LEARNED = ("is_fitted_", "_model", "_columns", "_declared", "_weighted", "_ordered", "_spellings", "classes_", "n_features_in_",
             "feature_names_in_", "_present_forms")
 
 
@@ -71,6 +71,11 @@ def _declarable(config: Any) -> dict[str, Any] | None:
     except (OSError, ValueError, TypeError, KeyError):
         pass  # it is a model file, has edition 1, or the program reports what is wrong
     return None
+
+
+def _has_history(columns: Mapping[str, Any]) -> bool:
+    """Reports whether some declarations keep the history of the ids in a column."""
+    return any(isinstance(each, Mapping) and each.get("history") for each in columns.values())
 
 
 class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
@@ -192,6 +197,7 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
         learned = client.get_columns() if config.get("edition", 1) >= 2 else []
         declared = config.get("columns") or {}
         self._weighted = _WEIGHT in declared
+        self._ordered = _has_history(declared)
         self._columns = _stored_columns.restore(note.get("columns"), learned, declared, type(self).__name__)
 
     def _publish_columns(self) -> None:
@@ -288,6 +294,7 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
         if self._declared is None:
             return []
         columns = self._declared["columns"]
+        self._ordered = _has_history(columns)
         kinds = [kind.get("kind") if isinstance(kind, Mapping) else kind for kind in columns.values()]
         self._weighted = "weight" not in kinds and _WEIGHT not in columns
         if self._weighted:
@@ -326,6 +333,7 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
 
     def _train(self, examples: _chunks.Spool, passes: int, shuffle: bool) -> None:
         indexes, order = examples.indexes(), random.Random(0)
+        shuffle = shuffle and not self.__dict__.get("_ordered")  # a shuffled row's history would have labels from its future
         with self._model.updating(self.program) as client:
             for _ in range(passes if examples else 0):
                 if shuffle:
