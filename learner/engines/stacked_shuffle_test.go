@@ -92,6 +92,18 @@ func TestShuffledCallsAreRepeatable(t *testing.T) {
 	}
 }
 
+func TestHistoryKeepsTheOrder(t *testing.T) {
+	var examples [][]byte
+	for i := range 20 {
+		examples = append(examples, array(raw("a"), keyed("card", "c", "x", float64(i)).Append(nil)))
+	}
+	const config = `{"edition":3,"method":"adaptive","columns":{"card":{"kind":"category","history":true}}}`
+	_, journal, err := start(t, "classifier", config).trainRecorded(examples)
+	if err != nil || len(journal) != 1 || !bytes.Contains(journal[0].Args, bytes.Join(examples, nil)) {
+		t.Errorf("the examples are learned in another order (%v)", err)
+	}
+}
+
 func TestOneByOneKeepsTheOrder(t *testing.T) {
 	examples := threeGroups("classifier", 100)
 	whole, single := start(t, "classifier", third), start(t, "classifier", third)

@@ -1,6 +1,7 @@
 package stacked
 
 import (
+	"math"
 	"math/rand/v2"
 	"slices"
 	"testing"
@@ -8,6 +9,8 @@ import (
 
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/layers"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/stacked/deep"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -136,6 +139,37 @@ func TestEarlyLabels(t *testing.T) {
 			s.run(nodes, 14+6*c.nodes, [2]int{6, 6})
 			expectHidden("with equal delays again")
 		})
+	}
+}
+
+// No expert sees a hidden date: neither its number nor its month, in a query or in a row from before, nor the counts of a history.
+func TestHiddenDatesHaveNoEffect(t *testing.T) {
+	l := newLearner(t, withHistory(Options{}))
+	l.learnFrom(stolenCards(), 1000)
+	c := new(l.context())
+	l.risk(purchase(900, 7, 1))
+	dated := l.scratch.features.inputs
+	dated = deep.Inputs{Columns: slices.Clone(dated.Columns), Numbers: slices.Clone(dated.Numbers), Categories: slices.Clone(dated.Categories)}
+	shown := slices.Clone(l.network.Answer(&l.scratch.pass, c, layers.Current))
+
+	l.hideDates(l.catalog.numbers["time"], true)
+	const fiveWeeks = 5 * 7 * 24 * 60
+	later, now := l.risk(purchase(900+fiveWeeks, 7, 1)), l.risk(purchase(900, 7, 1))
+	if later != now {
+		t.Errorf("the answer is %v, and %v five weeks later", now, later)
+	}
+	for _, n := range l.scratch.features.numbers {
+		if isCount(n.Key.Name) {
+			t.Errorf("the experts see %s", n.Key.Name)
+		}
+	}
+
+	c = new(l.context())
+	want := slices.Clone(l.network.Answer(&l.scratch.pass, c, layers.Current))
+	l.scratch.pass.Set(c, &dated)
+	got := l.network.Answer(&l.scratch.pass, c, layers.Current)
+	if math.Abs(got[0]-want[0]) > 1e-4 || math.Abs(shown[0]-want[0]) < 1e-3 {
+		t.Errorf("the network answers %v to an earlier row, and %v without its date. It answered %v before", got, want, shown)
 	}
 }
 

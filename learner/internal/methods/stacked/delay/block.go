@@ -71,12 +71,6 @@ func (b *block) scarcest() float64 {
 	return least
 }
 
-// suspect is the last block in which one group lagged behind another.
-type suspect struct {
-	gap       float64 // between their lags; 0 if there is no such block
-	quickTime float64 // the mean time of the quick group, in the last such block in which time has advanced
-}
-
 // judgeBlock ends the block if it is conclusive. It only looks now and then, after an example of a group.
 func (d *Detector) judgeBlock(group int) Verdict {
 	const (
@@ -100,7 +94,7 @@ func (d *Detector) judgeBlock(group int) Verdict {
 	standardError := deviation * math.Sqrt(1/quick.rows+1/slow.rows)
 	gap, harmless := slow.lag-quick.lag, min(d.span()/1000, hour)
 	if gap > harmless && gap > significant*standardError {
-		verdict := d.judgeGap(quick, slow, deviation)
+		verdict := d.suspect.judge(quick, slow, deviation)
 		d.endBlock()
 		return verdict
 	}
@@ -119,26 +113,6 @@ func (d *Detector) judgeBlock(group int) Verdict {
 	d.endBlock()
 	return Equal
 }
-
-// judgeGap decides about a block in which one group lags behind another. In shuffled rows, that is a true relation between dates
-// and labels. With delays, time advances, and the slow group arrives with dates that the quick one had earlier.
-func (d *Detector) judgeGap(quick, slow *sample, deviation float64) Verdict {
-	s := &d.suspect
-	s.gap = slow.lag - quick.lag
-	if !quick.advances() && !slow.advances() {
-		return Open
-	}
-
-	follows := s.quickTime != 0 && slow.time < s.quickTime+deviation
-	s.quickTime = quick.time
-	if follows {
-		return Unequal
-	}
-	return Open
-}
-
-// advances reports whether the examples are mostly later than all earlier ones of their group.
-func (s *sample) advances() bool { return s.before != 0 && s.time > s.before }
 
 func (d *Detector) endBlock() {
 	d.block.rows = 0

@@ -127,7 +127,7 @@ func (d *Detector) numbers() []*float64 {
 		&d.rows, &d.earliest, &d.slowest, &d.block.rows,
 		&t.major, &t.rows, &t.since, &t.first, &t.last, &t.verdicts,
 		&f.blocks[0], &f.blocks[1], &f.beforeCall, &f.size, &f.left,
-		&s.gap, &s.quickTime,
+		&s.gap, &s.quickTime, &s.advances, &s.quickBefore, &s.strikes,
 	}
 	for group := range groups {
 		g := &d.block.groups[group]

@@ -69,6 +69,13 @@ func inCalls(r *rand.Rand, list []event) {
 	}
 }
 
+// inFiles shuffles the events of each ten days, and sends them one by one.
+func inFiles(r *rand.Rand, list []event) {
+	for file := range slices.Chunk(list, 10000) {
+		shuffled(r, file)
+	}
+}
+
 func byDayAndLabel(_ *rand.Rand, list []event) {
 	slices.SortStableFunc(list, func(a, b event) int { return cmp.Or(int(a.arrival)-int(b.arrival), b.Class-a.Class) })
 }
@@ -94,6 +101,7 @@ func TestVerdicts(t *testing.T) {
 	frauds := rare(0.02)
 	nights := func(_ *rand.Rand, day float64) int { return int(3*day) % 3 / 2 }
 	eras := func(_ *rand.Rand, day float64) int { return int(day / 8) }
+	monthly := func(_ *rand.Rand, day float64) int { return int(day) % 10 / 2 }
 	ranks := func(r *rand.Rand, _ float64) int { return r.IntN(5) }
 	three := func(r *rand.Rand, _ float64) int {
 		return [200]int{0: 2, 1: 1, 2: 1, 3: 1, 4: 1, 5: 1, 6: 1, 7: 1}[r.IntN(200)]
@@ -118,6 +126,7 @@ func TestVerdicts(t *testing.T) {
 		"equal random delays":   {stream{40, 1000, frauds, anyDelay}, live, false},
 		"runs of labels":        {stream{40, 1000, nights, nil}, append(live, shuffled), false},
 		"dates decide":          {stream{40, 1000, eras, nil}, append(live, shuffled), false},
+		"a trend in each file":  {stream{40, 1000, monthly, nil}, []way{inFiles}, false},
 		"early frauds":          {stream{40, 1000, frauds, fixed(7, 1)}, append(live, byDayAndLabel, shuffled), true},
 		"some early frauds":     {stream{40, 1000, frauds, someEarly}, live, true},
 		"hours sooner":          {stream{10, 4000, rare(0.2), fixed(0.25, 0)}, []way{oneByOne, withTypo}, true},
@@ -151,6 +160,33 @@ func TestNoticedBeforeTheSlowLabel(t *testing.T) {
 	}}.arrived(r)
 	if first, _ := follow(new(Detector), list); first < 15000 || first > 15020 {
 		t.Errorf("it is noticed after %d rows, of which 15,000 were imported", first)
+	}
+}
+
+// A shuffled file with only a new label looks like early labels at first.
+func TestThinTailFills(t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 0))
+	list := stream{30, 1000, func(_ *rand.Rand, day float64) int { return int(day / 20) }, nil}.arrived(r)
+	shuffled(r, list[20000:])
+	if first, unequal := follow(new(Detector), list); first < 0 || unequal {
+		t.Errorf("unequal is %v in the end, and first after %d rows", unequal, first)
+	}
+}
+
+// Two slow labels with equal delays do not show that a rare one has stopped being early.
+func TestRareLabelIsAwaited(t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 0))
+	classes := func(r *rand.Rand, _ float64) int { return max(r.IntN(2), [200]int{0: 2}[r.IntN(200)]) }
+	list := stream{40, 1000, classes, fixed(7, 7, 1)}.arrived(r)
+	var d Detector
+	first, _ := follow(&d, list[:10000])
+	if first < 0 {
+		t.Fatal("the early label is not noticed")
+	}
+	for i, e := range list[10000:] {
+		if d.Add(e.Row) == Equal {
+			t.Fatalf("the delays count as equal after %d more rows", i)
+		}
 	}
 }
 
