@@ -22,10 +22,12 @@ type calibrated struct {
 	truth func(x, noise float64) any
 }
 
+var calibratedClassifier = calibrated{"classifier", []any{"get_thresholds", "", "true"}, func(x, noise float64) any { return fmt.Sprint(x+noise/2 > 1.2) }}
+
 func eachCalibrated(t *testing.T, test func(*testing.T, calibrated)) {
 	t.Parallel()
 	for _, c := range []calibrated{
-		{"classifier", []any{"get_thresholds", "", "true"}, func(x, noise float64) any { return fmt.Sprint(x+noise/2 > 1.2) }},
+		calibratedClassifier,
 		{"regression", []any{"estimate_quantiles", "", []any{numbered(0.5)}, []any{0.05, 0.95}}, func(x, noise float64) any { return x + noise }},
 	} {
 		t.Run(c.typ, func(t *testing.T) { nettest.Simulate(t, func(t *testing.T) { test(t, c) }) })
@@ -87,6 +89,22 @@ func TestCalibrationIsReplayed(t *testing.T) {
 		r.must(t, "load", "", "m")
 		if got := c.ask(t, r); cleared != empty || got != want {
 			t.Errorf("after clear: %s; after load: %s, want %s", cleared, got, want)
+		}
+	})
+}
+
+// The clients and proxies of release 1.9.0 send one flag, and refuse a label with a further field.
+func TestAveragePrecisionTakesASecondFlag(t *testing.T) {
+	t.Parallel()
+	nettest.Simulate(t, func(t *testing.T) {
+		c := calibratedClassifier
+		r := start(t, configFile(t, recommendedLinear), func(o *Options) { o.Type = c.typ })
+		c.teach(t, r, 200)
+		for flags, want := range []int{6, 6, 7} {
+			evaluation := r.must(t, "get_evaluation", []any{"", true, true}[:1+flags]...).(goldentest.List)
+			if label := evaluation[4].(goldentest.List)[0].(goldentest.List); len(label) != want {
+				t.Errorf("with %d flags, a label is %v", flags, label)
+			}
 		}
 	})
 }

@@ -73,11 +73,13 @@ class Files(unittest.TestCase):
         targets = 10 * inputs[:, 0] + random.normal(size=2000)
         model = JubatusRegressor().fit(inputs[:1000], targets[:1000])
         ranges = model.predict_quantiles(inputs[1000:], [0.05, 0.95])
-        self.assertAlmostEqual(np.mean((ranges[:, 0] <= targets[1000:]) & (targets[1000:] <= ranges[:, 1])), 0.9, delta=0.04)
+        inside = (ranges[:, 0] <= targets[1000:]) & (targets[1000:] <= ranges[:, 1])
+        self.assertAlmostEqual(inside.mean(), 0.9, delta=0.04)
         self.assertRaisesRegex(ValueError, "above 0 and below 1", model.predict_quantiles, inputs, [5, 95])
 
         model.save(self.path)
-        np.testing.assert_allclose(self.serve().regression.estimate_quantiles(inputs[1000:], [0.05, 0.95]), ranges, rtol=1e-6)
+        served = self.serve().regression.estimate_quantiles(inputs[1000:], [0.05, 0.95])
+        np.testing.assert_allclose(served, ranges, rtol=1e-6)
 
     def test_a_server_omits_the_zeros_of_a_wide_matrix(self):
         wide = (np.random.default_rng(0).random((300, 150)) < np.linspace(0.01, 0.4, 150)) * 1.0

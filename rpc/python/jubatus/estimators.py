@@ -360,7 +360,7 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
                 raise
 
     def _ask(self, method: str, X: Any, convert: Callable[[list[Any]], Any], *further: Any) -> Any:
-        """Returns an array with the answers, given the function that returns it for the result of a call, and further arguments."""
+        """Returns an array with the answers. convert returns it for the result of a call with further arguments."""
         data = _first_argument(method, self._columns.data(_table(X), False, self._key))
         with self._learned_forms():
             answers = _chunks.answers(self._client().jubatus_client._beginner(method, *further), data, convert)
@@ -528,7 +528,7 @@ class JubatusRegressor(_base.RegressorMixin, _Estimator):  # type: ignore[misc]
         return self._fitted(JubatusRegressor)._ask("estimate", X, lambda answers: _numpy.array(answers, dtype=float))
 
     def predict_quantiles(self, X: Any, levels: Any = (0.05, 0.95)) -> Any:
-        """Returns an array with a row for each row of X, and the target's quantile for each level, from the model's latest errors."""
+        """Returns the target's quantile for each row and level, from the model's latest errors."""
         wanted = [float(level) for level in _numpy.ravel(levels)]
         if not wanted or not all(0 < level < 1 for level in wanted):
             raise ValueError("levels must be above 0 and below 1, such as [0.05, 0.95], but they are %r" % wanted)

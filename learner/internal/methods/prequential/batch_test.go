@@ -55,6 +55,33 @@ func TestSample(t *testing.T) {
 	}
 }
 
+// A cluster reports the coverage of all servers' ranges, and the average precision only where it is known.
+func TestMergeCalibration(t *testing.T) {
+	ranged := func(ranges, right float64) []byte {
+		p := part{sums: sums{examples: 10}, baselines: baselines{answered: 10, weights: 10, coverage: coverage{ranges, right}}}
+		return values.append(nil, &result{total: p, few: p, many: p, extended: true})
+	}
+	merged, err := Merge(nil, [][]byte{ranged(10, 8), ranged(0, 0), ranged(5, 5)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if diff := cmp.Diff(coverage{15, 13}, decode(t, values, merged).many.baselines.coverage, exactly); diff != "" {
+		t.Error(diff)
+	}
+
+	want := map[string]float64{"fraud": 0.25}
+	labeled := func(precisions map[string]float64) []byte {
+		p := part{labels: []label{{name: "fraud"}, {name: "good"}}}
+		return answers.append(nil, &result{total: p, few: p, many: p, precisions: precisions})
+	}
+	if merged, err = Merge(nil, [][]byte{labeled(want), labeled(nil)}); err != nil {
+		t.Fatal(err)
+	}
+	if diff := cmp.Diff(want, decode(t, answers, merged).precisions); diff != "" {
+		t.Error(diff)
+	}
+}
+
 // A server of an earlier release counts in all figures but the comparison.
 func TestMergeBaselines(t *testing.T) {
 	server := func(extended bool, targets ...float64) []byte {
