@@ -23,6 +23,7 @@ func TestClassOf(t *testing.T) {
 		"anomaly.add_bulk": Update, "regression.train": Update, "regression.label": Update, "regression.predict": Prediction,
 		"bandit.choose": Choice, "bandit.choose_among": Choice, "bandit.reward": Update, "bandit.train": Update,
 		"regression.estimate": Query, "regression.explain": Query, "regression.get_columns": Query, "regression.get_example": Query,
+		"regression.estimate_quantiles": Query,
 	}
 	if !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
