@@ -154,9 +154,11 @@ func TestHiddenDatesHaveNoEffect(t *testing.T) {
 
 	l.hideDates(l.catalog.numbers["time"], true)
 	const fiveWeeks = 5 * 7 * 24 * 60
-	later, now := l.risk(purchase(900+fiveWeeks, 7, 1)), l.risk(purchase(900, 7, 1))
-	if later != now {
-		t.Errorf("the answer is %v, and %v five weeks later", now, later)
+	l.risk(purchase(900+fiveWeeks, 7, 1))
+	later := l.scratch.answers[0][0]
+	l.risk(purchase(900, 7, 1))
+	if now := l.scratch.answers[0][0]; later != now {
+		t.Errorf("the linear model answers %v, and %v five weeks later", now, later)
 	}
 	for _, n := range l.scratch.features.numbers {
 		if isCount(n.Key.Name) {
