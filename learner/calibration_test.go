@@ -65,7 +65,9 @@ func TestCalibrationIsReplayed(t *testing.T) {
 			func() { c.teach(t, r, 200) }, // the first call, which the model cannot answer in advance
 			func() { c.teach(t, r, 100) },
 			func() { c.teach(t, r, 1) },
-			func() { r.must(t, "label", "", r.must(t, "predict", "", numbered(0.5)).(goldentest.List)[0], c.truth(0.5, 9)) },
+			func() {
+				r.must(t, "label", "", r.must(t, "predict", "", numbered(0.5)).(goldentest.List)[0], c.truth(0.5, 9))
+			},
 		} {
 			before := r.storedEngine.Pack(nil)
 			learn()

@@ -19,5 +19,6 @@ class History(unittest.TestCase):
             path = os.path.join(folder, "m.jubatus")
             JubatusRegressor(CONFIG).fit(ROWS[:50], SALES[:50]).save(path)
             for config in CONFIG, path:
-                usual, ordered = (JubatusRegressor(config, shuffle=shuffle).fit(ROWS, SALES) for shuffle in (True, False))
+                usual = JubatusRegressor(config).fit(ROWS, SALES)
+                ordered = JubatusRegressor(config, shuffle=False).fit(ROWS, SALES)
                 self.assertEqual(list(usual.predict(ROWS)), list(ordered.predict(ROWS)))

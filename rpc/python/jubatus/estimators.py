@@ -30,8 +30,8 @@ _WEIGHT = _modelfile.WEIGHT
 _MAX_DECLARATIONS = 1 << 15  # the limit of a configuration
 
 # The attributes of a fitted estimator. is_fitted_ is set last and removed first, because queries take no lock.
-_LEARNED = ("is_fitted_", "_model", "_columns", "_declared", "_weighted", "_ordered", "_spellings", "classes_", "n_features_in_",
-            "feature_names_in_", "_present_forms")
+_LEARNED = ("is_fitted_", "_model", "_columns", "_declared", "_weighted", "_ordered", "_spellings", "classes_",
+            "n_features_in_", "feature_names_in_", "_present_forms")
 
 
 def _table(X: Any) -> _tables.Table:
@@ -333,7 +333,8 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
 
     def _train(self, examples: _chunks.Spool, passes: int, shuffle: bool) -> None:
         indexes, order = examples.indexes(), random.Random(0)
-        shuffle = shuffle and not self.__dict__.get("_ordered")  # a shuffled row's history would have labels from its future
+        if self.__dict__.get("_ordered"):
+            shuffle = False  # the history of a shuffled row would have labels from its future
         with self._model.updating(self.program) as client:
             for _ in range(passes if examples else 0):
                 if shuffle:
