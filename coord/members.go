@@ -11,13 +11,16 @@ import (
 // omitted if c has no name, and proxies if it has no type. Only the first call for a cluster waits for the coordination
 // service.
 func (v *View) Members(ctx context.Context, c activity.Cluster) ([]activity.Process, error) {
-	type directory struct{ kind, path string }
-	directories := []directory{{activity.Agent, Supervisors}}
+	type directory struct {
+		kind, path string
+		of         activity.Cluster
+	}
+	directories := []directory{{kind: activity.Agent, path: Supervisors}}
 	if c.Type != "" {
-		directories = append(directories, directory{activity.Proxy, ProxiesPath(c.Type)})
+		directories = append(directories, directory{activity.Proxy, ProxiesPath(c.Type), activity.Cluster{Type: c.Type}})
 	}
 	if c.Type != activity.Gateway {
-		directories = append(directories, directory{activity.Proxy, ProxiesPath(activity.Gateway)})
+		directories = append(directories, directory{activity.Proxy, ProxiesPath(activity.Gateway), activity.Cluster{Type: activity.Gateway}})
 	}
 	var actives []Identity
 	if c.Name != "" {
@@ -25,7 +28,7 @@ func (v *View) Members(ctx context.Context, c activity.Cluster) ([]activity.Proc
 		if actives, err = v.Nodes(ctx, ActivesPath(c.Type, c.Name)); err != nil {
 			return nil, err
 		}
-		directories = append(directories, directory{activity.Server, NodesPath(c.Type, c.Name)})
+		directories = append(directories, directory{activity.Server, NodesPath(c.Type, c.Name), c})
 	}
 	var members []activity.Process
 	for _, dir := range directories {
@@ -35,7 +38,7 @@ func (v *View) Members(ctx context.Context, c activity.Cluster) ([]activity.Proc
 		}
 		for _, id := range ids {
 			active := dir.kind != activity.Server || slices.Contains(actives, id)
-			members = append(members, activity.Process{Addr: id.Addr(), Kind: dir.kind, Active: active})
+			members = append(members, activity.Process{Addr: id.Addr(), Kind: dir.kind, Cluster: dir.of, Active: active})
 		}
 	}
 	return members, nil

@@ -4,6 +4,7 @@ import (
 	"context"
 	"net"
 	"strconv"
+	"sync/atomic"
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/activity"
@@ -15,18 +16,19 @@ import (
 // newActivityOverview returns the component that serves the activity of the node and its cluster to "jubatus top" and
 // the web page.
 func (n *Node) newActivityOverview() *overview.Node {
+	epoch := epochReader{node: n}
 	o := overview.Options{
 		Settings: n.opts.Overview,
 		Kind:     activity.Server,
 		Addr:     func() string { return net.JoinHostPort(n.opts.Addr, strconv.Itoa(n.opts.Port)) },
 		Cluster:  activity.Cluster{Type: n.opts.Type, Name: n.opts.Name},
 		Counted:  n.service.Public,
-		Figures:  func(_ context.Context, f *activity.Figures) { f.Active = true },
+		Figures:  func(_ context.Context, f *activity.Figures) { f.Active, f.Epoch = true, epoch.read() },
 		Unshared: n.learnedExamples.Load,
 	}
-	o.Versions = func(context.Context, activity.Cluster) []versions.Version {
+	o.Versions = func(context.Context, activity.Cluster) ([]versions.Version, versions.Lineage) {
 		entries, lineage := n.storedVersions()
-		return lineage.Public(entries)
+		return lineage.Public(entries), lineage
 	}
 	if n.cluster != nil {
 		own := o.Cluster
@@ -38,6 +40,7 @@ func (n *Node) newActivityOverview() *overview.Node {
 		}
 		o.Figures = func(_ context.Context, f *activity.Figures) {
 			f.Active, f.Delay = n.checkReady() == nil, n.mixStats().Delay.Round(time.Millisecond).Seconds()
+			f.Epoch = epoch.read()
 			if n.hasEngineAndJournal() && n.hasLearningServer() {
 				f.LearnsIn = own.Name
 			}
@@ -47,6 +50,21 @@ func (n *Node) newActivityOverview() *overview.Node {
 		o.Lost = n.cluster.lostServers
 	}
 	return overview.New(n.server, o)
+}
+
+// epochReader reads the epoch of a node's model without waiting, because a report must not be delayed by a long call.
+type epochReader struct {
+	node *Node
+	last atomic.Pointer[uint64]
+}
+
+// read returns the present epoch or, while the model is locked, the one that it has read last. That may be nil.
+func (r *epochReader) read() *uint64 {
+	if n := r.node; n.hasEngineAndJournal() && n.model.TryRLock() {
+		r.last.Store(new(n.replica.Version().Clears))
+		n.model.RUnlock()
+	}
+	return r.last.Load()
 }
 
 // members returns the processes of the cluster.

@@ -41,6 +41,9 @@ func (a *Agent) newActivityOverview() *overview.Node {
 		Figures: func(ctx context.Context, f *activity.Figures) {
 			f.Active = a.checkConnected() == nil
 			f.Children = a.childSummaries(ctx)
+			if a.Wanted != nil {
+				f.Slot = a.Wanted.Machine.Slot
+			}
 		},
 	})
 }

@@ -65,6 +65,10 @@ type Figures struct {
 
 	// LearnsIn is the name of a server's cluster if its model has a learning server. That name decides which one it is.
 	LearnsIn string `json:"learns_in,omitempty"`
+	// Epoch changes when a server's model is cleared or replaced. It is nil if it is not known.
+	Epoch *uint64 `json:"epoch,omitempty"`
+	// Slot is the address at which an agent's machine can run a member of the coordination service, if that is known.
+	Slot string `json:"slot,omitempty"`
 }
 
 // Child is a server that an agent runs.

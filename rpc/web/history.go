@@ -14,7 +14,7 @@ import (
 // challengerLimit is how long a challenger may delay the list of versions.
 const challengerLimit = 2 * time.Second
 
-// history sends the versions of a model and, from a proxy, the evaluation of its challenger if that answers.
+// history sends the versions and the replacements of a model and, from a proxy, the evaluation of its challenger if that answers.
 func (s *site) history(w http.ResponseWriter, r *http.Request) {
 	query := r.URL.Query()
 	err := endReading(w)
@@ -27,11 +27,14 @@ func (s *site) history(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	result := struct {
-		Versions   []versions.Version `json:"versions"`
-		Challenger json.RawMessage    `json:"challenger"`
-	}{Versions: []versions.Version{}}
+		Versions     []versions.Version `json:"versions"`
+		Replacements versions.Lineage   `json:"replacements"`
+		Challenger   json.RawMessage    `json:"challenger"`
+	}{Versions: []versions.Version{}, Replacements: versions.Lineage{}}
 	if list := s.Overview.Versions; list != nil {
-		result.Versions = append(result.Versions, list(r.Context(), of)...)
+		kept, lineage := list(r.Context(), of)
+		result.Versions = append(result.Versions, kept...)
+		result.Replacements = append(result.Replacements, lineage...)
 	}
 	if s.Proxy {
 		ctx, cancel := context.WithTimeout(r.Context(), challengerLimit)

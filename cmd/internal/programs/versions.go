@@ -61,15 +61,15 @@ func (r *server) addVersions(o *learner.Options) {
 	}
 }
 
-// versions returns those of a wanted model, for the page. It has none while the cluster does not answer.
-func (p *process) versions(ctx context.Context, of activity.Cluster) []versions.Version {
+// versions returns those of a wanted model and its lineage, for the page. It has none while the cluster does not answer.
+func (p *process) versions(ctx context.Context, of activity.Cluster) ([]versions.Version, versions.Lineage) {
 	c := p.up.coordinator.Load()
 	if c == nil || !(*c).Session().Valid {
-		return nil
+		return nil, nil
 	}
 	found, _ := history.Client{Coordinator: fleet.Bounded{Coordinator: *c}, Network: fleet.Network{Certs: p.certs}}.Find(ctx, of.Name)
 	if found.Type != of.Type {
-		return nil
+		return nil, nil
 	}
-	return found.Lineage.Public(found.Entries())
+	return found.Lineage.Public(found.Entries()), found.Lineage
 }

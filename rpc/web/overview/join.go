@@ -25,6 +25,7 @@ const (
 // state is what is known of a cluster. It changes only with update.
 type state struct {
 	cluster   activity.Cluster
+	serving   activity.Cluster    // in which the known servers are registered; a promotion changes its name
 	processes map[string]*process // by address
 	rounds    []*mixRound         // oldest first
 	log       []Line              // oldest first
@@ -43,6 +44,21 @@ type process struct {
 
 func newState(c activity.Cluster) *state {
 	return &state{cluster: c, processes: make(map[string]*process)}
+}
+
+// followPromotion forgets the servers and their rounds if the members' servers are registered in another cluster. The
+// earlier ones still answer after a promotion, but as the challenger.
+func (s *state) followPromotion(members []activity.Process) {
+	i := slices.IndexFunc(members, func(m activity.Process) bool { return m.Kind == activity.Server })
+	if i < 0 || members[i].Cluster == s.serving {
+		return
+	}
+
+	if s.serving.Name != "" {
+		s.rounds = nil
+		maps.DeleteFunc(s.processes, func(_ string, p *process) bool { return p.Kind == activity.Server })
+	}
+	s.serving = members[i].Cluster
 }
 
 // questions returns the processes to ask, by address: those that are registered, and
@@ -242,7 +258,7 @@ func (s *state) hasUnasked() bool {
 }
 
 func newProcess(m activity.Process, since float64) *process {
-	p := &process{Process: Process{Addr: m.Addr, Kind: m.Kind, Since: since}}
+	p := &process{Process: Process{Addr: m.Addr, Kind: m.Kind, Since: since, Gateway: m.Type == activity.Gateway}}
 	p.Away, p.Children, p.Samples = [][2]float64{}, []activity.Child{}, []activity.Sample{}
 	return p
 }

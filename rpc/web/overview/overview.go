@@ -39,8 +39,8 @@ type Settings struct {
 	Problem func(context.Context, activity.Cluster) string
 	// Risks returns the warnings of "jubatus cluster check", for all models. It may take seconds, and may be nil.
 	Risks func(context.Context) []activity.Risk
-	// Versions returns those of a model in ascending order. It may take seconds, and may be nil.
-	Versions func(context.Context, activity.Cluster) []versions.Version
+	// Versions returns those of a model in ascending order, and when it was replaced. It may take seconds, and may be nil.
+	Versions func(context.Context, activity.Cluster) ([]versions.Version, versions.Lineage)
 	// Conditions is like Problem for all models, given the selected one. It takes precedence, and may be nil.
 	Conditions func(context.Context, activity.Cluster) []activity.Condition
 }

@@ -39,6 +39,7 @@ type Process struct {
 	Error string       `json:"error"` // why it is away
 	Away  [][2]float64 `json:"away"`  // periods without an answer in the last ten minutes
 	activity.Figures
+	Gateway  bool              `json:"gateway,omitempty"`  // it is a proxy that serves all types
 	Learning bool              `json:"learning,omitempty"` // it is the learning server among several
 	Samples  []activity.Sample `json:"samples"`            // one for each second of the last three minutes
 }

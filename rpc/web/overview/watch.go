@@ -199,6 +199,10 @@ func (w *watch) ended() bool {
 // update asks all processes and sends the new view to the listeners.
 func (w *watch) update(ctx context.Context) {
 	members := w.list(ctx)
+	w.mu.Lock()
+	w.state.followPromotion(members)
+	w.mu.Unlock()
+
 	asked := part(w.state.questions(members), w.turn)
 	w.turn++
 	sent := time.Now()
@@ -251,7 +255,7 @@ func (w *watch) list(ctx context.Context) []activity.Process {
 	if members, err := w.node.Members(ctx, w.cluster); err == nil {
 		w.members = members
 	}
-	self := activity.Process{Addr: w.node.Addr(), Kind: w.node.Kind, Active: true}
+	self := activity.Process{Addr: w.node.Addr(), Kind: w.node.Kind, Cluster: w.node.Cluster, Active: true}
 	for _, m := range w.members {
 		if m.Addr == self.Addr {
 			return w.members
