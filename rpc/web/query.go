@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/role"
 	cluster "github.com/jubatus/jubatus-go/rpc/web/overview"
 )
@@ -35,17 +36,48 @@ func visibleView(r *http.Request, encoded []byte) []byte {
 
 	var view cluster.View
 	_ = json.Unmarshal(encoded, &view) // this process has encoded it
-	view.Log = []cluster.Line{}
-	view.Problem, _, _ = strings.Cut(view.Problem, ": ") // the rest can be the last output of a crashed server
-	for i, c := range view.Conditions {
-		view.Conditions[i].What, _, _ = strings.Cut(c.What, ": ")
-	}
-	for _, p := range view.Processes {
-		for i := range p.Children {
-			p.Children[i].Reason = ""
-		}
-	}
+	redactView(&view)
 
 	redacted, _ := json.Marshal(view) // it has only text and finite numbers
 	return redacted
+}
+
+// redactView removes the log, and the details of all errors. These can be the last output of a crashed server.
+func redactView(view *cluster.View) {
+	view.Log = []cluster.Line{}
+	view.Problem = withoutDetails(view.Problem)
+	for i, c := range view.Conditions {
+		view.Conditions[i].What = withoutDetails(c.What)
+	}
+
+	for i, risk := range view.Risks {
+		if risk.Cost != activity.CostFault {
+			continue // other risks quote no errors
+		}
+		model := risk.Type + "/" + risk.Name + ": "
+		what, named := strings.CutPrefix(risk.What, model)
+		view.Risks[i].What = withoutDetails(what)
+		if named {
+			view.Risks[i].What = model + view.Risks[i].What
+		}
+	}
+
+	for i, p := range view.Processes {
+		if p.Error != "" {
+			view.Processes[i].Error = "the reason needs the role read"
+		}
+		for j := range p.Children {
+			p.Children[j].Reason = ""
+		}
+	}
+}
+
+// withoutDetails returns the beginning of a sentence, without the error that follows a colon. It leaves no
+// parenthesis open.
+func withoutDetails(sentence string) string {
+	sentence, _, _ = strings.Cut(sentence, ": ")
+	if strings.Count(sentence, "(") > strings.Count(sentence, ")") {
+		sentence, _, _ = strings.CutLast(sentence, "(")
+	}
+	return strings.TrimSpace(sentence)
 }
