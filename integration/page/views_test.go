@@ -105,7 +105,7 @@ var pageCases = map[string]pageCase{
 	"stat": {
 		typed:  [][2]string{{"#method", "sum"}, {"#in-key", "load"}},
 		update: func(i int) (string, string) { return "push", fmt.Sprintf(`["load", %d]`, i) },
-		try:    []pageFact{{"sum", `"load"`, "short(r)"}},
+		try:    []pageFact{{"sum", `"load"`, "String(r)"}},
 	},
 	"graph": {
 		typed: [][2]string{{"#method", "get_node"}, {"#in-node_id", "hub"}},

@@ -51,11 +51,11 @@ func TestPageSentences(t *testing.T) {
 
 		{"risks", "causes", `return JSON.stringify(causes(['x', 'y'].map((name, i) =>
 			({type: 'stat', name, cost: 'fault', what: 'stat/' + name + ': the disk of 10.0.0.1:920' + i + ' hangs', remedy: 'repair it'}))))`,
-			`[{"what":"the disk of 10.0.0.1 hangs","remedy":"repair it","models":["x","y"]}]`},
+			`[{"what":"the disk of 10.0.0.1 hangs","remedy":"repair it","models":["x","y"],"hosts":[]}]`},
 		{"log", "fold", `return JSON.stringify(fold(['unhealthy rtt=1 peer=a', 'started', 'unhealthy peer=a rtt=2'].map((text, at) =>
 			({level: 'WARN', text, at}))).map(group => group.map(line => line.at)))`, `[[2,0],[1]]`},
 		{"typed", "literal", `return JSON.stringify(['38.25', '38,25', '0x10', '007', '1e999', ''].map(literal))`, `[38.25,"38,25","0x10","007","1e999",""]`},
-		{"words", "textOf", `return textOf({year: 2005, load: 0.12345})`, "year: 2005, load: 0.123"},
+		{"words", "textOf", `return textOf({year: 2005, amount: 1234.56, sum: 0.1 + 0.2})`, "year: 2005, amount: 1234.56, sum: 0.3"},
 
 		{"why", "spread", `return JSON.stringify([...spread('I see it. Is it ice?', 'text', [
 			{key: 'text$it.@space#bin/bin', value: 1}, {key: 'text$I@space#bin/bin', value: 2}, {key: 'other$see@space#bin/bin', value: 3}])])`, `[["it",1],["I",2]]`},

@@ -13,6 +13,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/role"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
+	"github.com/jubatus/jubatus-go/rpc/web/page"
 )
 
 // unguarded has the paths that all callers may read: monitors that only need to know whether
@@ -41,12 +42,34 @@ func (s *site) identify(next http.Handler) http.Handler {
 		if errors.Is(err, rpc.ErrToken) {
 			err = unauthorized(w, err)
 		}
+		if err == nil && c.Models != "" && wantsPage(r) {
+			err = unauthorized(w, rpc.ErrToken) // otherwise, the browser would never ask for another token
+		}
 		if err != nil {
-			fail(w, explain(err, ""))
+			refuse(w, r, explain(err, ""))
 			return
 		}
 		next.ServeHTTP(w, r)
 	})
+}
+
+// pageHeader marks the requests that the script of the web page makes.
+const pageHeader = "X-Jubatus-Page"
+
+// refuse answers a caller who may not make a request. A browser that lacks a token is told how to enter one.
+func refuse(w http.ResponseWriter, r *http.Request, e *callError) {
+	lacksToken := e.status == http.StatusUnauthorized
+	if lacksToken && wantsPage(r) {
+		limitWriting(w, 0)
+		page.AskForToken(w)
+		return
+	}
+
+	// The browser's dialog for a password would hold this answer back, and the page would keep showing rows meanwhile.
+	if lacksToken && r.Header.Get(pageHeader) != "" && secret(r) != "" {
+		w.Header().Set("WWW-Authenticate", bearerChallenge)
+	}
+	fail(w, e)
 }
 
 // leastRole returns the role that a path needs, apart from the exceptions for the role query.
@@ -91,10 +114,16 @@ func (s *site) permitCall(w http.ResponseWriter, r *http.Request, m *service.Met
 	return s.permit(w, r, m.Name, m.Role)
 }
 
+// The challenges of the status 401. Browsers answer the second one with a dialog.
+const (
+	bearerChallenge = `Bearer realm="jubatus"`
+	basicChallenge  = `Basic realm="jubatus: a token as the password"`
+)
+
 // unauthorized returns the error for a caller who should present a valid token.
 func unauthorized(w http.ResponseWriter, err error) error {
-	w.Header().Add("WWW-Authenticate", `Bearer realm="jubatus"`)
-	w.Header().Add("WWW-Authenticate", `Basic realm="jubatus: a token as the password"`)
+	w.Header().Add("WWW-Authenticate", bearerChallenge)
+	w.Header().Add("WWW-Authenticate", basicChallenge)
 	return &callError{status: http.StatusUnauthorized, Code: "unauthorized", Message: err.Error()}
 }
 

@@ -51,6 +51,9 @@ func (s *site) call(w http.ResponseWriter, r *http.Request) {
 	if err == nil {
 		compressed, err = contentEncoding(w, r)
 	}
+	if err == nil {
+		err = s.intents.admit(r.Header.Get(intentHeader))
+	}
 	if err != nil {
 		fail(w, explain(err, r.PathValue("method")))
 		return

@@ -39,6 +39,11 @@ type overview struct {
 
 	// Redacted is set for a caller with the role query, which gets no values of rows.
 	Redacted bool `json:"redacted,omitempty"`
+	// Role is that of the caller, and Credential what it has shown for it: a token, a certificate, or nothing.
+	Role       string `json:"role"`
+	Credential string `json:"credential,omitempty"`
+	// Forwarded is set if a reverse proxy has marked the request, so the caller does not see this process's certificate.
+	Forwarded bool `json:"forwarded,omitempty"`
 }
 
 type methodInfo struct {
@@ -122,7 +127,7 @@ func (o *overview) addStructs(t *service.Type) {
 
 // home sends the page to browsers, and the overview to others.
 func (s *site) home(w http.ResponseWriter, r *http.Request) {
-	if strings.Contains(r.Header.Get("Accept"), "text/html") {
+	if wantsPage(r) {
 		limitWriting(w, 0)
 		page.Serve(w, r, "index.html")
 		return
@@ -133,6 +138,8 @@ func (s *site) home(w http.ResponseWriter, r *http.Request) {
 	}
 	about := s.overview(table)
 	about.Redacted = hasQueryRole(r)
+	about.Role, about.Credential = caller(r).Role, s.credential(r)
+	about.Forwarded = marked(r)
 
 	var b bytes.Buffer
 	enc := json.NewEncoder(&b)
@@ -141,6 +148,22 @@ func (s *site) home(w http.ResponseWriter, r *http.Request) {
 	enc.Encode(about) //nolint:errcheck // it has only strings and numbers
 	w.Header().Set("Vary", "Accept")
 	reply(w, http.StatusOK, bytes.TrimSpace(b.Bytes()))
+}
+
+// wantsPage reports whether a browser asks for the web page.
+func wantsPage(r *http.Request) bool {
+	return r.URL.Path == "/" && strings.Contains(r.Header.Get("Accept"), "text/html")
+}
+
+// credential returns what has given the caller its role.
+func (s *site) credential(r *http.Request) string {
+	switch {
+	case s.hasToken(r):
+		return "token"
+	case caller(r).Name != "":
+		return "certificate"
+	}
+	return ""
 }
 
 // pageFile sends a file of the page.

@@ -121,6 +121,7 @@ type site struct {
 
 	evaluations evaluations
 	redacted    evaluations // for the role query
+	intents     intents
 }
 
 // routes returns the handler of all paths. A token for some models opens only those of limited.
@@ -146,6 +147,7 @@ func (s *site) routes() http.Handler {
 	mux.HandleFunc("GET /{$}", s.home)
 	mux.HandleFunc("GET /page/{file}", s.pageFile)
 	mux.HandleFunc("POST /page/dropped", s.dropped)
+	mux.HandleFunc("POST /page/target", s.targetNumber)
 	if s.Overview != nil {
 		mux.HandleFunc("GET /cluster", s.cluster)
 		mux.HandleFunc("GET /evaluation", s.evaluation)

@@ -7,10 +7,7 @@ import {clock, first, short, textOf, upper} from './words.js';
 // threshold returns the lowest score of an anomaly with a method.
 export const threshold = method => (method === 'tails' ? 3 : 2);
 
-export const load = async () => Object.entries(await ask('get_anomalies')).sort(([, a], [, b]) => b.at - a.at).slice(0, 50);
-
-// outlierReasons returns those for the score of a datum. Servers before 1.6.0, behind a proxy, have none.
-export const outlierReasons = (datum, signal) => ask('explain', datum, signal).then(found => found.reasons, () => []);
+export const load = async signal => Object.entries(await ask('get_anomalies', undefined, signal)).sort(([, a], [, b]) => b.at - a.at).slice(0, 50);
 
 // reasonLines shows the reasons for a score. For the role query, they have no text.
 export const reasonLines = reasons => (reasons ?? []).map(r => h('p', {class: 'reason'}, first(r.text || `${r.key}: ${r.kind}`, 300)));

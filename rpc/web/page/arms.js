@@ -1,12 +1,12 @@
 // The arms of a bandit, with the results of all players.
 import {h} from './draw.js';
 import {ask} from './server.js';
-import {bars} from './answer.js';
+import {bars} from './bars.js';
 import {plural} from './words.js';
 
 const most = 40;
 
-export const load = async () => Object.entries(await ask('get_arms'));
+export const load = async signal => Object.entries(await ask('get_arms', undefined, signal));
 
 export function view(arms, {method}) {
   // The weights of exp3 are not sums of rewards.

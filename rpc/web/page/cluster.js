@@ -3,7 +3,8 @@
 import {h} from './draw.js';
 import {risks} from './risks.js';
 import {server} from './server.js';
-import {health, withAbsent} from './health.js';
+import {describeTrouble} from './situation.js';
+import {health, kindOf, withAbsent} from './health.js';
 import {log} from './log.js';
 import {lane, speed, select, selected} from './lanes.js';
 import {clock, inWords, milliseconds, plural, size, span, whole} from './words.js';
@@ -18,7 +19,7 @@ function row(p, c, lanes) {
   const none = () => h('span', {class: 'r dim', role: 'cell'}, '–');
   return h('div', {class: 'tr', role: 'row', key: p.addr},
     h('span', {role: 'rowheader', class: 'who'}, p.addr, away ? h('small', {class: 'isbad'}, p.since ? `no answer for ${span(c.now - p.since)}` : 'server, away')
-      : h('small', null, p.learning ? 'learning server' : p.kind, p.addr === c.self && ', this page',
+      : h('small', null, p.learning ? 'learning server' : kindOf(p), p.addr === c.self && ', this page',
         p.kind === 'server' && !p.active && lanes.shared && ', not ready')),
     away ? none() : h('span', {class: 'r', role: 'cell'}, whole(p.calls), h('small', {class: 'only'}, 'calls/s')),
     away || !p.calls ? none() : h('span', {class: 'r', role: 'cell'}, milliseconds(p.p50), h('small', null, `p99 ${milliseconds(p.p99)}`)),
@@ -44,23 +45,40 @@ function table(c) {
     select(c.rounds, c.rounds.indexOf(round) + by);
   };
   return [
-    h('div', {class: 'tbl', role: 'grid', tabindex: 0, 'aria-label': 'Servers and proxies. Arrow keys choose a MIX.', 'aria-describedby': 'round', onkeydown: step},
+    h('div', {class: 'tbl', role: 'grid', tabindex: 0, 'aria-label': 'Servers and gateways. Arrow keys choose a MIX.', 'aria-describedby': 'round', onkeydown: step},
       h('div', {class: 'tr th', role: 'row'},
         h('span', {role: 'columnheader'}, h('span', {class: 'hide'}, 'address')), h('span', {class: 'r', role: 'columnheader'}, 'calls/s'), h('span', {class: 'r', role: 'columnheader'}, 'answer time'),
         h('div', {role: 'columnheader'}, h('span', null, lanes.shared ? 'learned since the last MIX' : 'calls a second'), h('span', null, 'last 3 minutes')),
         h('span', {class: 'r', role: 'columnheader'}, lanes.shared ? 'model' : h('span', {class: 'hide'}, 'model')), h('span', {class: 'r', role: 'columnheader'}, 'load')),
       [...shown, ...proxies].map(p => row(p, c, lanes))),
     rest ? h('p', {class: 'dim after'}, `${whole(rest)} more, all alike`) : null,
-    h('p', {class: 'read', id: 'round', 'aria-live': 'polite'}, lanes.shared && round && sentence(round, servers.length)),
+    h('p', {class: 'read', id: 'round', 'aria-live': 'polite'}, lanes.shared && round && sentence(round, servers)),
   ];
 }
 
-function sentence(r, all) {
-  const n = r.servers.length, who = n === all || n > all ? `${inWords(n)} ${n === 1 ? 'server' : 'servers'}` : `${inWords(n)} of ${inWords(all)} servers`;
-  return h('span', null, h('b', null, `MIX ${whole(r.version)}`), ` at ${clock(r.at)} shared what ${who} had learned${r.examples ? ` from ${plural(r.examples, 'example')}` : ''}. It took ${r.took.toFixed(1)}\u00a0s and ${size(r.bytes).replace(' ', '\u00a0')}.`);
+// participants says who has taken part in a MIX. Only running servers report that, so one that has stopped or started
+// again since may have taken part, too.
+export function participants(round, servers) {
+  const n = round.servers.length, others = servers.filter(p => !round.servers.includes(p.addr));
+  const isUnknown = p => p.since > round.at || p.since === 0;
+  if (others.some(isUnknown)) return `at least ${plural(n, 'server', inWords)}`;
+  return others.length ? `${inWords(n)} of ${inWords(n + others.length)} servers` : plural(n, 'server', inWords);
+}
+
+function sentence(r, servers) {
+  const examples = r.examples ? ` from ${plural(r.examples, 'example')}` : '';
+  return h('span', null, h('b', null, `MIX ${whole(r.version)}`), ` at ${clock(r.at)} shared what ${participants(r, servers)} had learned${examples}. It took ${r.took.toFixed(1)}\u00a0s and ${size(r.bytes).replace(' ', '\u00a0')}.`);
 }
 
 const host = addr => addr.replace(/:\d+$/, '');
+
+// agentOf returns the agent on the machine of a member. One that reports no slot is recognized by its host, if that has
+// no other agent or member.
+export function agentOf(member, members, agents) {
+  const onHost = list => list.filter(one => host(one.addr) === host(member.addr));
+  const isAlone = onHost(members).length === 1 && onHost(agents).length === 1;
+  return agents.find(a => a.slot === member.addr) ?? (isAlone ? onHost(agents)[0] : undefined);
+}
 
 // runs says what an agent runs.
 function runs(agent) {
@@ -77,7 +95,7 @@ function coordination(c) {
   if (!members.length && !agents.length) return null;
   const words = {leads: 'leads', follows: 'follows', joins: 'joins', away: 'no answer'}, used = new Set();
   const rows = members.map(m => {
-    const agent = agents.find(a => host(a.addr) === host(m.addr) && !used.has(a));
+    const agent = agentOf(m, members, agents);
     if (agent) used.add(agent);
     return h('li', null, h('span', {class: 'cut'}, m.addr), h('span', {class: m.state === 'away' ? 'isbad' : m.state === 'leads' ? '' : 'dim'}, words[m.state] || ''), h('span', {class: 'r'}, runs(agent)));
   });
@@ -88,21 +106,15 @@ function coordination(c) {
     h('ul', {class: 'co'}, rows, others));
 }
 
-// disconnected is the headline when the process of this page is away. The pages of
-// the others still show the cluster.
-function disconnected(c) {
-  const others = c.processes.filter(p => p.addr !== c.self && p.state === 'up').slice(0, 3);
-  return {
-    title: `${c.self} does not answer`,
-    text: [`Since ${clock(server.lost)}. This is what it said last.`, others.length ? ' See the others at ' : null,
-      others.map((p, i) => [i ? ', ' : null, h('a', {class: 'link', href: `//${p.addr}/#cluster`}, p.addr)])],
-  };
+// headline prefers what the cluster says about a model that does not answer, because that names the cause.
+function headline(c) {
+  const own = health(c), isExplained = server.trouble?.kind === 'down' && own.level === 'bad';
+  return server.trouble && !isExplained ? describeTrouble() : own;
 }
 
 export function view() {
-  if (!server.cluster) return null;
   const c = {...server.cluster, processes: withAbsent(server.cluster)};
-  const {title, text} = server.lost ? disconnected(c) : health(c);
+  const {title, text} = headline(c);
   return [h('h1', {'aria-live': 'assertive'}, title), h('p', {class: 'sub'}, text), risks(c),
     c.processes.some(p => p.kind !== 'agent') ? table(c) : null,
     h('div', {class: 'low'}, coordination(c), log(c.log))];

@@ -1,6 +1,6 @@
 // The view Model of a clustering: its points, by the two numbers or times that separate the clusters best.
 import {h} from './draw.js';
-import {ask} from './server.js';
+import {ask, askOr} from './server.js';
 import {first, percent, plural, valueText} from './words.js';
 
 const most = 2000; // points in the picture
@@ -17,7 +17,7 @@ function numbers(point, times) {
   }
 }
 
-const written = (a, x) => (a.time ? new Date(x).toISOString().slice(0, 16).replace('T', ' ') : valueText(x));
+const written = (a, x) => (a.time ? new Date(x).toISOString().slice(0, 16).replace('T', ' ') : valueText(Number.isInteger(x) || Math.abs(x) >= 1000 ? Math.round(x) : Number(x.toPrecision(3))));
 
 function mean(members, key) {
   const known = members.filter(m => has(m, key));
@@ -31,14 +31,14 @@ function axis(clusters, key) {
   return {key, low: Math.min(...values), high: Math.max(...values), share: between / sum(all, m => m.weight * (m.point[key] - middle) ** 2)};
 }
 
-export async function load() {
-  const clusters = await ask('get_revision') ? await ask('get_core_members') : [];
+export async function load(signal) {
+  const clusters = await ask('get_revision', undefined, signal) ? await ask('get_core_members', undefined, signal) : [];
   const step = Math.ceil(sum(clusters, c => c.length) / most), sample = clusters.map(c => c.filter((_, i) => i % step === 0));
   const times = new Set();
   for (const m of sample.flat()) numbers(m.point, times);
   const keys = [...new Set(sample.flat().flatMap(m => Object.keys(m.point)))].slice(0, 1000);
   const all = keys.map(key => ({...axis(sample, key), time: times.has(key)})).filter(a => a.high > a.low).sort((a, b) => b.share - a.share);
-  const axes = all.slice(0, 2), centers = clusters.length ? await ask('get_k_center').catch(() => []) : []; // dbscan has none
+  const axes = all.slice(0, 2), centers = clusters.length ? await askOr([], 'get_k_center', undefined, signal) : []; // dbscan has none
   const words = i => Object.entries(centers[i] || {}).filter(([key, value]) => typeof value === 'string' && centers.some(c => c[key] !== value));
   const means = i => all.filter((a, j) => j < 2 || a.share > 0.1).map(a => [a, mean(sample[i], a.key)]).filter(([, x]) => Number.isFinite(x));
   const text = i => [...means(i).slice(0, 20).map(([a, x]) => [a.key, written(a, x)]), ...words(i)].map(([key, x]) => `${first(key, 40)}: ${first(x, 100)}`).join(', ');

@@ -2,6 +2,7 @@
 import {h, choice, changed} from './draw.js';
 import {server, method, path, clusterName} from './server.js';
 import {body} from './engines.js';
+import {base} from './request.js';
 import {first} from './words.js';
 
 const languages = ['curl', 'Python', 'jubatus call'];
@@ -26,27 +27,42 @@ function python(type, value) {
   return typeof value === 'boolean' ? (value ? 'True' : 'False') : json(value);
 }
 
-// code returns the call of a method in a language.
-export function code(language, name, args, start) {
-  const m = method(name), host = location.host, cluster = clusterName();
-  if (language === 'curl') {
-    const data = args.length ? ` -d ${quote(json(body(name, args)))}` : m.role === 'read' ? '' : ' -X POST';
-    return `curl ${word(location.href.replace(/^http:\/\/|\/([?#].*)?$/g, '') + path(name))}${data}`;
-  }
-  if (language === 'Python') {
-    const named = server.about.kind === 'proxy' ? `, name=${json(cluster)}` : '';
-    const connect = `import jubatus\n\nserver = jubatus.connect("${host}"${named}).${server.about.service}\n`;
-    return `${start ? connect : ''}server.${name}(${m.arguments.map((a, i) => python(a.type, args[i])).join(', ')})`;
-  }
-  const plain = /^[\w.-]+$/.test(cluster) ? cluster : cluster ? quote(cluster) : '""';
-  return ['jubatus call', word(host), plain, name, ...args.map(a => quote(json(a)))].join(' ');
+// access returns what a program needs to be admitted like this page. It names the files and the variable of the manual.
+function access() {
+  const {credential, forwarded} = server.about, hasTLS = location.protocol === 'https:';
+  return {hasTLS, ownAuthority: hasTLS && !forwarded, token: credential === 'token', certificate: credential === 'certificate'};
 }
 
-// brief shortens a result: lists to their first elements, numbers to three digits.
+function curlCommand(m, args) {
+  const {ownAuthority, token, certificate} = access();
+  const data = args.length ? `-d ${quote(json(body(m.name, args)))}` : m.role !== 'read' && '-X POST';
+  return ['curl', ownAuthority && '--cacert jubatus-tls/ca.crt', certificate && '--cert jubatus-tls/tls.crt --key jubatus-tls/tls.key',
+    token && '-H "Authorization: Bearer $JUBATUS_TOKEN"', word(base.replace(/^http:\/\/|\/$/g, '') + path(m.name)), data].filter(Boolean).join(' ');
+}
+
+function pythonProgram(m, args, start) {
+  const {hasTLS, token} = access();
+  const options = [json(location.host), server.about.kind === 'proxy' && `name=${json(clusterName())}`,
+    hasTLS && 'tls="jubatus-tls"', token && 'token=os.environ["JUBATUS_TOKEN"]'].filter(Boolean);
+  const connect = `${token ? 'import os\n' : ''}import jubatus\n\nserver = jubatus.connect(${options.join(', ')}).${server.about.service}\n`;
+  return `${start ? connect : ''}print(server.${m.name}(${m.arguments.map((a, i) => python(a.type, args[i])).join(', ')}))`;
+}
+
+function command(m, args) {
+  const {hasTLS, token} = access(), cluster = clusterName();
+  const name = /^[\w.-]+$/.test(cluster) ? cluster : cluster ? quote(cluster) : '""';
+  return ['jubatus call', hasTLS && '--tls jubatus-tls', token && '--token "$JUBATUS_TOKEN"', word(location.host), name, m.name,
+    ...args.map(a => quote(json(a)))].filter(Boolean).join(' ');
+}
+
+// code returns the call of a method in a language. The first one of a program also connects.
+export const code = (language, name, args, start) => ({curl: curlCommand, Python: pythonProgram, 'jubatus call': command})[language](method(name), args, start);
+
+// brief shortens a result: lists to their first elements, numbers to six digits.
 function brief(value) {
   if (Array.isArray(value)) return value.length > 2 ? [...value.slice(0, 2).map(brief), '…'] : value.map(brief);
   if (value && typeof value === 'object') return Object.fromEntries(Object.entries(value).map(([k, v]) => [k, brief(v)]));
-  return typeof value === 'number' ? Number(value.toFixed(3)) : value;
+  return typeof value === 'number' && !Number.isInteger(value) ? Number(value.toPrecision(6)) : value;
 }
 
 // answer writes a result as a language prints it.
@@ -77,8 +93,8 @@ async function copy(text) {
 }
 
 // program is the section "From your program". Each call has a title, a method
-// and arguments; that with a result also shows the answer.
-export function program(calls) {
+// and arguments; that with a result also shows the answer. A note follows the calls.
+export function program(calls, note) {
   return h('section', null,
     h('div', {class: 'head'}, h('h2', null, 'From your program'), choice('Language', languages, language, one => { language = one; })),
     calls.map(({title, name, args, result}, i) => {
@@ -89,5 +105,6 @@ export function program(calls) {
         result !== undefined && h('div', {class: 'code'}, h('span', {class: 'dim'}, 'Answer'),
           h('pre', {class: 'dim'}, answer(language, method(name).result.type, result))),
       ];
-    }));
+    }),
+    note && h('p', {class: 'dim after'}, note));
 }

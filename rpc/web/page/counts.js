@@ -3,18 +3,19 @@ import {h} from './draw.js';
 import {ask, method, server} from './server.js';
 import {whole} from './words.js';
 
-/** @typedef {{method?: string, learned?: number, labels?: number, rows?: number, features?: number}} Facts */
+/** @typedef {{method?: string, learned?: number, labels?: number, rows?: number, features?: number, reloaded?: boolean}} Facts */
 
 // sinceStart names the period that the evaluation covers.
 export const sinceStart = () => (server.cluster?.ensemble ? 'since the running servers started' : 'since the server started');
 
 /**
  * labelCounts returns those of a classifier. Other engines do not record how many examples they have learned.
+ * @param {AbortSignal} signal
  * @returns {Promise<Facts>}
  */
-export async function labelCounts() {
+export async function labelCounts(signal) {
   if (!method('get_labels')) return {};
-  const examples = Object.values(await ask('get_labels'));
+  const examples = Object.values(await ask('get_labels', undefined, signal));
   return {learned: examples.reduce((sum, n) => sum + n, 0), labels: examples.length};
 }
 
@@ -41,7 +42,7 @@ export function counts(facts, evaluated) {
     ['Users', facts.method === 'items' && facts.rows],
     ['Labels', facts.labels],
     ['Features', facts.features],
-    [server.about.service === 'bandit' ? 'Rewards' : 'Tested', evaluated, sinceStart()],
+    [server.about.service === 'bandit' ? 'Rewards' : 'Tested', evaluated, facts.reloaded ? `${sinceStart()}, with those of the replaced model` : sinceStart()],
   ];
   const fact = (name, value, note) => h('div', null, h('dt', null, name), h('dd', null, value, note && h('small', null, note)));
   return h('dl', {class: 'facts'}, facts.method && fact('Method', facts.method),

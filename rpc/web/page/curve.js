@@ -5,11 +5,14 @@ import {beside, place} from './history.js';
 
 const window = 500; // examples that a point is the average of
 
-// smooth turns successive points into [examples so far, average of the last 500].
-export function smooth(points, value) {
+// smooth turns successive points into [examples so far, average of the last 500]. At the times in restarts, the model
+// was replaced, so no average reaches across them.
+export function smooth(points, value, restarts = []) {
   const size = p => p.examples ?? p.rewards, out = points.filter(p => size(p) > 0);
+  const hasRestart = i => i > 0 && restarts.some(at => out[i - 1].until <= at && at < out[i].until);
   let from = 0, inside = 0, sum = 0, total = 0;
   return out.map((p, i) => {
+    if (hasRestart(i) || hasRestart(i - 1)) [from, inside, sum] = [i, 0, 0]; // a point can have examples of both models
     total += size(p);
     inside += size(p);
     sum += size(p) * value(p);
@@ -36,8 +39,8 @@ function steps(max) {
   return all;
 }
 
-export function curve(data, {value, write, top, guess, unit, versions, named, challenger}) {
-  const points = smooth(data, value), last = points.at(-1);
+export function curve(data, {value, write, top, guess, unit, versions, named, challenger, reloads}) {
+  const points = smooth(data, value, reloads.map(r => r.at)), last = points.at(-1);
   if (points.length < 2) return null;
   const other = beside(smooth(challenger?.curve || [], value), last[0]), kept = place(versions, points, named);
   const high = top || round(Math.max(...[...points, ...other].map(p => p[1])) || 1);
@@ -45,6 +48,7 @@ export function curve(data, {value, write, top, guess, unit, versions, named, ch
   const at = (v, text) => h('span', {style: {right: 0, top: `calc(${y(v)}% - 20px)`}}, text);
   const path = list => list.map((p, i) => `${i ? 'L' : 'M'}${x(p[0]).toFixed(1)} ${y(p[1]).toFixed(2)}`).join('');
   const lines = marked => points.filter(marked).map(p => `M${x(p[0]).toFixed(1)} 0V100`).join('');
+  const reloaded = reloads.map(r => points.findLast(p => p[3] <= r.at));
   const marks = steps(last[0]), label = `From ${write(points[0][1])} at the start to ${write(last[1])} now`;
   const labeled = kept.filter(v => v.label), spot = v => `M${x(v.examples).toFixed(1)} ${y(v.value).toFixed(2)}`;
   return h('div', {class: kept.length ? 'plot marked' : 'plot', role: 'img', 'aria-label': [label, ...labeled.map(v => `version ${v.version} at ${write(v.value)}`)].join(', ')},
@@ -52,6 +56,7 @@ export function curve(data, {value, write, top, guess, unit, versions, named, ch
       h('path', {class: 'grid', d: 'M0 0H1000M0 50H1000M0 100H1000'}),
       h('path', {class: 'guess', d: guess ? `M0 ${y(guess)}H1000` : ''}),
       h('path', {class: 'drift', d: lines(p => p[2])}), h('path', {class: 'shift', d: lines(p => p[4])}),
+      h('path', {class: 'reload', d: lines(p => reloaded.includes(p))}),
       h('path', {class: 'stem', d: labeled.map(v => `${spot(v)}V-11`).join('')}),
       h('path', {class: 'curve', d: path(points)}), h('path', {class: 'challenger', d: path(other)}),
       h('path', {class: 'end', d: `M1000 ${y(last[1])}h0`}), h('path', {class: 'kept', d: kept.map(v => `${spot(v)}h0`).join('')})),

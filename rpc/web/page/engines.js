@@ -1,9 +1,7 @@
 // What the box does for each engine. Everything else follows from the types in
 // the service table. A method in after returns 0 as long as there is nothing to
 // ask. Engines that are not here get a form for each method.
-import {model} from './columns.js';
 import {server, method} from './server.js';
-import {literal} from './typed.js';
 
 const id = {say: 'Keep as', hint: 'an id of your own, such as row 1'};
 
@@ -20,15 +18,14 @@ const engines = {
 const items = {...engines.recommender, ask: 'recommend_from_datum', hint: 'the name of a user'};
 
 // engine returns the entry of this process, if it has one.
-export const engine = () => (model.method === 'items' ? items : engines[server.about.service]);
+export const engine = () => (server.config.method === 'items' ? items : engines[server.about.service]);
 
 const rows = 10; // to ask for
 
-// argument makes an argument of a type from the datum and what was said about it.
+// argument makes an argument of a type from the datum and what was said about it: a label, an id or a number.
 function argument(type, datum, said) {
   if (type === 'datum') return datum;
-  if (type === 'string') return said;
-  if (type === 'double') return literal(said);
+  if (type === 'string' || type === 'double') return said;
   if (type.startsWith('[')) return [argument(type.slice(1, -1), datum, said)];
   const members = server.about.structs[type];
   return members ? Object.fromEntries(members.map(m => [m.name, argument(m.type, datum, said)])) : rows;

@@ -10,6 +10,9 @@ export function names(processes) {
   return p => unique && p.kind === 'server' ? host(p.addr) : p.addr;
 }
 
+// kindOf returns what the manual calls a process.
+export const kindOf = p => (p.gateway ? 'gateway' : p.kind);
+
 // conditionOf returns why the selected model is not ready, if "jubatus up" knows a reason.
 export const conditionOf = ({conditions, type, name}) => conditions?.find(c => c.type === type && c.name === name);
 
@@ -65,8 +68,8 @@ function trouble(cluster, answering) {
   if (lacksMajority) return {status: 'Coordination is away', text: unshared};
   if (others.length) {
     return {
-      status: `${others.length === 1 ? `A${others[0].kind === 'agent' ? 'n agent' : ' proxy'}` : others.length} away`,
-      text: `${upper(noAnswer(others.map(p => `the ${p.kind} ${p.addr}`)))} Since ${clock(others[0].since)}.`,
+      status: `${others.length === 1 ? `${others[0].kind === 'agent' ? 'An' : 'A'} ${kindOf(others[0])}` : others.length} away`,
+      text: `${upper(noAnswer(others.map(p => `the ${kindOf(p)} ${p.addr}`)))} Since ${clock(others[0].since)}.`,
     };
   }
   if (listed) return {status: 'Needs attention', text: `${upper(plural(answering, 'server', inWords))} ${answering === 1 ? 'answers' : 'answer'}.`};

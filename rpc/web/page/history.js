@@ -1,37 +1,29 @@
-// The versions of a model and its challenger, for the view Model.
+// The versions of a model, its replacements and its challenger, for the view Model.
 import {h, changed} from './draw.js';
 import {recent, size} from './baselines.js';
-import {clusterName} from './server.js';
-import {plural} from './words.js';
+import {clusterName, server} from './server.js';
+import {moment, plural} from './words.js';
 
-const often = 5000;   // milliseconds between the requests of an idle page, at first
-const rarest = 60000; // and in the end
-const letter = 9;     // pixels, at most, of a character in a label
-const gap = 8;        // pixels between labels
-
-const none = {versions: [], challenger: null};
-
-// past is what GET /history has answered. Each version also has its time in Unix seconds, as at.
-export let past = none;
-
-let asked = 0, asking = false;
+const letter = 9; // pixels, at most, of a character in a label
+const gap = 8;    // pixels between labels
 
 addEventListener('resize', changed); // other labels fit then
 
-// recall gets the history. A version can appear long after the last update, so it is also called
-// for a model that has been idle for some milliseconds. The pauses then double, up to a minute.
-export async function recall(idle) {
-  if (asking || idle && Date.now() - asked < Math.max(often, Math.min(idle / 2, rarest))) return;
-  [asked, asking] = [Date.now(), true];
-  try {
-    const answer = await fetch(`history${location.search}`, {signal: AbortSignal.timeout(rarest)});
-    const {versions, challenger} = answer.ok ? await answer.json() : none;
-    past = {versions: versions.map(v => ({...v, at: Date.parse(v.time) / 1000})), challenger};
-  } catch {
-    past = none; // the view does without
-  }
-  asking = false;
-  changed();
+// reloads returns the replacements after which the same servers have had another model. Those of a promoted challenger
+// have evaluated it all along.
+export const reloads = () => server.history.replacements.filter(r => r.cause && r.cause !== 'promote');
+
+// ownVersions returns those of the servers that answer now.
+export function ownVersions() {
+  const promotion = server.history.replacements.findLast(r => r.cause === 'promote');
+  return server.history.versions.filter(v => !promotion || v.at > promotion.at);
+}
+
+// sinceReload returns the points of a curve that have only examples of the present model, and the one before them.
+export function sinceReload(curve, reload) {
+  if (!reload) return curve;
+  const last = curve.findIndex(p => p.until > reload.at); // which may have examples of the model before
+  return last < 0 ? [] : [{until: curve[last].until}, ...curve.slice(last + 1)];
 }
 
 // between returns the examples and the value at which a member of the points reaches a number.
@@ -69,7 +61,7 @@ export function place(versions, points, named) {
 export const before = curve => versionAt(curve[curve.findLastIndex(p => p.drifts) - 1]?.until);
 
 // versionAt returns the last ancestor of the present model that is not from after a time.
-export const versionAt = time => past.versions.findLast(v => v.at <= time && !v.discarded);
+export const versionAt = time => server.history.versions.findLast(v => v.at <= time && !v.discarded);
 
 // shiftTime returns when the labels' shares last jumped, if they have. The servers of a cluster each notice
 // the same jump, so of those within a minute the first counts.
@@ -86,14 +78,13 @@ function target() {
 
 // rollback continues the sentence about a drift with the way back to a version.
 export function rollback({version, at}) {
-  const time = new Date(at * 1000).toLocaleString('en-GB', {day: 'numeric', month: 'short', hour: '2-digit', minute: '2-digit'});
-  return [' The last version before that is ', h('b', null, `v${version}`), ` of ${time}. To go back to it:`,
+  return [' The last version before that is ', h('b', null, `v${version}`), ` of ${moment(at)}. To go back to it, without the examples since:`,
     h('code', null, `jubatus model rollback ${target()} --to ${version}`)];
 }
 
 // legend explains the marks. It has the challenger's figure once that has enough examples.
 export function legend(kind, enough) {
-  const {versions, challenger} = past, examples = challenger?.last_500 && size(recent(challenger));
+  const {versions, challenger} = server.history, examples = challenger?.last_500 && size(recent(challenger));
   const entry = (name, ...text) => h('span', {class: name}, h('i'), text);
   return (challenger || versions.length > 0) && h('p', {class: 'read legend'},
     challenger && [entry('model', 'This model'), entry('challenger', 'Challenger: ',

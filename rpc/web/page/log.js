@@ -1,5 +1,6 @@
 // The log of the view Cluster. Repeated messages share a line, which a click opens.
 import {h, choice, changed} from './draw.js';
+import {server} from './server.js';
 import {clock, whole} from './words.js';
 
 /** @typedef {{at: number, addr: string, level: string, text: string, routine: boolean}} Line */
@@ -55,6 +56,10 @@ function entry(group) {
 
 /** @param {Line[]} lines */
 export function log(lines) {
+  if (server.about.redacted) {
+    return h('section', null, h('div', {class: 'head'}, h('h2', null, 'Log')), h('p', {class: 'dim after'}, 'The log needs the role read.'));
+  }
+
   const groups = fold(lines.filter(filters[filter])).slice(0, mostMessages);
   return h('section', null,
     h('div', {class: 'head'}, h('h2', null, 'Log'), choice('Lines', Object.keys(filters), filter, one => { filter = one; })),

@@ -1,7 +1,8 @@
 // Draws the frame of the page and the view that the address names.
 import {h, draw, onChange, changed} from './draw.js';
-import {server, start, clusterName} from './server.js';
-import {clock} from './words.js';
+import {start} from './follow.js';
+import {server, clusterName} from './server.js';
+import {describeTrouble, notices, troubleView} from './situation.js';
 import {health} from './health.js';
 import * as tryIt from './try.js';
 import * as model from './model.js';
@@ -12,17 +13,21 @@ const views = {models: ['Models', models], try: ['Try', tryIt], model: ['Model',
 const frame = document.getElementById('frame'), view = document.getElementById('view');
 let slow = false, shown = '';
 
+// isExcluded reports whether the page has no model that it may show.
+const isExcluded = () => server.trouble?.kind === 'gone' || server.trouble?.kind === 'token';
+
 // offered are the views that this process has data for.
 function offered() {
-  if (server.about?.kind === 'gateway') return ['models', 'cluster'];
-  const none = server.about?.kind === 'proxy' && !clusterName(); // a proxy without servers
-  return ['try', 'model', 'cluster'].filter(name => name === 'cluster' || !server.about || !none && (name === 'try' ? server.about.service : model.offered()));
+  if (!server.about || isExcluded()) return [];
+  if (server.about.kind === 'gateway') return ['models', 'cluster'];
+  const hasModel = server.about.service && (server.about.kind !== 'proxy' || clusterName() || !server.cluster);
+  return [hasModel && 'try', hasModel && model.offered() && 'model', 'cluster'].filter(Boolean);
 }
 
-// ready reports whether calls are possible: those of a proxy name the cluster.
-const ready = () => server.about && (server.about.kind !== 'proxy' || server.cluster);
-
 const current = () => offered().find(name => `#${name}` === location.hash) || offered()[0];
+
+// isReady reports whether a view has what it needs.
+const isReady = name => ({models: server.about, cluster: server.cluster, try: server.config, model: server.config})[name];
 
 const logo = h('svg', {viewBox: '0 0 20 20', 'aria-hidden': 'true'},
   h('ellipse', {cx: 6.2, cy: 5.6, rx: 4, ry: 3.1, transform: 'rotate(-24 6.2 5.6)'}),
@@ -31,7 +36,7 @@ const logo = h('svg', {viewBox: '0 0 20 20', 'aria-hidden': 'true'},
 
 // clusterChoice shows the name of the cluster; proxies and agents see several.
 function clusterChoice() {
-  if (server.about?.kind === 'gateway' && current() === 'models') return null;
+  if (current() === 'models' || isExcluded()) return null;
   const all = server.cluster?.clusters || [], {type, name} = server.cluster || {};
   const mine = name || server.about?.cluster || server.about?.service || '';
   if (all.length < 2) return mine && h('span', {key: 'name'}, mine);
@@ -42,7 +47,7 @@ function clusterChoice() {
 
 // status is the line at the right: whether all is well.
 function status() {
-  if (server.lost) return ['bad', `No answer since ${clock(server.lost)}, trying again`];
+  if (server.trouble) return ['bad', describeTrouble().status];
   if (!server.cluster || current() === 'models') return ['well', ''];
   const {level, status} = health(server.cluster);
   return [level, status];
@@ -51,24 +56,27 @@ function status() {
 function paint() {
   const name = current(), [level, text] = status();
   document.title = `${server.cluster?.name || server.about?.cluster || server.about?.service || location.host} · Jubatus`;
-  document.body.classList.toggle('lost', server.lost > 0);
+  document.body.classList.toggle('lost', server.trouble !== null);
   draw(frame, [
-    h('div', {class: 'brand'}, h('a', {href: server.about?.models ? './' : `#${offered()[0]}`}, logo, h('span', null, 'Jubatus')), clusterChoice()),
+    h('div', {class: 'brand'}, h('a', {href: server.about?.models || !name ? './' : `#${offered()[0]}`}, logo, h('span', null, 'Jubatus')), clusterChoice()),
     h('nav', {class: 'tabs', 'aria-label': 'Views'}, offered().map(one =>
       h('a', {href: `#${one}`, 'aria-current': one === name && 'page'}, views[one][0]))),
     h('a', {class: 'health', href: '#cluster', hidden: !text}, h('i', {class: `dot ${level}`}), h('span', {role: 'status'}, text)),
   ]);
-  if (ready()) {
-    if (shown !== name) {
-      if (shown) scrollTo(0, 0);
-      shown = name;
-      view.replaceChildren();
-      views[name][1].enter?.();
-    }
-    draw(view, views[name][1].view());
-  } else {
-    draw(view, h('p', {class: 'sub', role: 'status'}, slow ? `Asking ${location.host} …` : ''));
+  draw(view, isReady(name) ? content(name) : placeholder());
+}
+
+function content(name) {
+  if (shown !== name) {
+    if (shown) scrollTo(0, 0);
+    shown = name;
+    view.replaceChildren();
   }
+  return [notices(name !== 'cluster'), views[name][1].view()]; // the headline of Cluster has the trouble
+}
+
+function placeholder() {
+  return server.trouble ? troubleView() : h('p', {class: 'sub', role: 'status'}, slow ? `Asking ${location.host} …` : '');
 }
 
 onChange(paint);

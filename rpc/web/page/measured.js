@@ -10,6 +10,6 @@ export function measured(status) {
   const file = isPath ? status.last_loaded_path.split('/').pop() : 'the model’s file';
   const how = tested ? `on ${plural(tested, 'test row')}, after learning ${plural(learned, 'row')}` : `on ${plural(learned, 'row')}, each answered before it was learned`;
   const [title, other] = found[1] === 'rmse' ? [`Off by ${short(value)} (RMSE)`, `The mean is off by ${short(baseline)}.`]
-    : [`${(100 * value).toFixed(1)} % right`, `The most common label is right for ${percent(baseline)}.`];
+    : [`${(value < 1 ? Math.min(99.9, 100 * value) : 100).toFixed(1)} % right`, `The most common label is right for ${percent(baseline)}.`];
   return {title, text: `as jubatus learn measured ${file} ${how}. ${other}`};
 }

@@ -2,7 +2,8 @@
 // static: a browser gets all data from the process that serves them, as
 // docs/http.md describes.
 //
-// main.js draws the frame and one of three views: try.js, model.js, cluster.js.
+// main.js draws the frame and one of the views: models.js, try.js, model.js, cluster.js. server.js knows which model
+// they show, and whether it answers. Views get their data with loader.js, and only teach.js changes a model.
 package page
 
 import (
@@ -109,4 +110,16 @@ func Serve(w http.ResponseWriter, r *http.Request, name string) bool {
 	}
 	w.Write(body) //nolint:errcheck // the client has disconnected
 	return true
+}
+
+// AskForToken answers with the status 401, and with a page that says how to enter a token. That page loads no other
+// file, because those need a token, too.
+func AskForToken(w http.ResponseWriter) {
+	f := load()["token.html"]
+	h := w.Header()
+	h.Set("Content-Type", f.kind)
+	h.Set("Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'")
+	h.Set("Cache-Control", "no-store")
+	w.WriteHeader(http.StatusUnauthorized)
+	w.Write(f.text) //nolint:errcheck // the client has disconnected
 }

@@ -3,8 +3,8 @@ import {h} from './draw.js';
 import {and, plural, upper, whole} from './words.js';
 
 /**
- * @typedef {{type?: string, name?: string, what: string, remedy: string, cost?: string, consequence?: boolean}} Finding
- * @typedef {{what: string, remedy: string, models: string[]}} Cause
+ * @typedef {{type?: string, name?: string, what: string, remedy: string, cost?: string, consequence?: boolean, away?: string[]}} Finding
+ * @typedef {{what: string, remedy: string, models: string[], hosts: string[]}} Cause
  */
 
 const mostNames = 8;
@@ -37,10 +37,11 @@ export function causes(findings) {
     const remedies = [...new Set(group.map(finding => finding.remedy))];
     const remedy = remedies.length > mostRemedies ? `${remedies[0]}, and likewise for the others` : remedies.join('; ');
     const models = [...new Set(group.map(finding => finding.name).filter(Boolean))];
-    if (group.length > 1) return {what, remedy, models};
+    const hosts = [...new Set(group.flatMap(finding => finding.away ?? []).map(addr => addr.replace(/:\d+$/, '')))];
+    if (group.length > 1) return {what, remedy, models, hosts};
 
     const [only] = group;
-    return {what: only.what, remedy, models: only.cost ? [] : models}; // a risk names its model itself
+    return {what: only.what, remedy, models: only.cost ? [] : models, hosts}; // a risk names its model itself
   });
 }
 
@@ -51,7 +52,11 @@ function affected(models) {
 }
 
 /** @param {Cause} cause */
-const sentence = ({what, models}) => `${upper(what)}.${models.length ? ` This affects ${affected(models)}.` : ''}`;
+function sentence({what, models, hosts}) {
+  const unnamed = hosts.filter(host => !what.includes(host)); // the name of a machine does not show its address
+  const where = unnamed.length ? `, last seen at ${and(unnamed)}` : '';
+  return `${upper(what)}${where}.${models.length ? ` This affects ${affected(models)}.` : ''}`;
+}
 
 /** @param {{conditions?: Finding[], risks?: Finding[]} | undefined} cluster */
 export function risks(cluster) {

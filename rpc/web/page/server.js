@@ -1,114 +1,163 @@
-// The process that serves this page: what it can do, calls to it, and what it
-// reports about its cluster.
-import {changed} from './draw.js';
+// What the page knows of the process that serves it and of the model that it shows, and calls to that model.
+// Only follow.js changes this knowledge.
+import {Failure, request} from './request.js';
+
+/**
+ * @typedef {{version: number, at: number, discarded?: boolean, quality?: Record<string, number>}} Version
+ * @typedef {{at: number, cause?: string, from?: number, model?: string, epoch: number}} Replacement
+ * @typedef {{versions: Version[], replacements: Replacement[], challenger: any}} History
+ * @typedef {{kind: import('./request.js').Kind, message: string, since: number}} Trouble
+ */
+
+/** @type {History} */
+export const noHistory = {versions: [], replacements: [], challenger: null};
 
 export const server = {
   about: null,   // what GET / answers
   cluster: null, // what GET /cluster answers, with all that has arrived since
-  lost: 0,       // since when the process does not answer, in Unix seconds; 0 if it does
+  config: null,  // of the model, once it has answered
+  history: noHistory,
+
+  /** @type {Trouble | null} */
+  trouble: null, // why the model cannot be asked
+  /** @type {string[]} */
+  news: [], // what has happened to the model since the page was opened
+
+  // These numbers grow when something becomes outdated.
+  subject: 0,    // all that was typed, because it was meant for another model or another user
+  generation: 0, // all answers, because the model was replaced or was away
+  activity: 0,   // the figures, because the model has learned
+  checks: 0,     // temporary failures, because the model has answered since
 };
 
-const keep = {samples: 180, rounds: 180, log: 2000};
-const patience = 3; // seconds without an event
+/**
+ * forSubject returns a function that returns the state of a view. That state is made again for another model.
+ * @template T
+ * @param {() => T} make
+ * @returns {() => T}
+ */
+export function forSubject(make) {
+  let subject = -1, state;
+  return () => {
+    if (subject !== server.subject) [subject, state] = [server.subject, make()];
+    return state;
+  };
+}
 
+/** @param {string} name */
 export const method = name => server.about?.methods.find(m => m.name === name);
+
+const roles = ['query', 'read', 'write', 'admin', 'node'];
+
+/**
+ * neededRole returns the lowest role that may call a method.
+ * @param {string} name
+ * @returns {string}
+ */
+export const neededRole = name => (method(name).query ? 'query' : method(name).role);
+
+/** @param {string} name */
+export const mayCall = name => roles.indexOf(server.about.role) >= roles.indexOf(neededRole(name));
+
+/**
+ * changesModel reports whether a method leaves anything behind. predict needs no role write, but the model keeps its
+ * datum, and may learn it with a default label.
+ * @param {string} name
+ */
+export const changesModel = name => method(name).role !== 'read' || name === 'predict';
 
 // clusterName is the name that calls have to give.
 export const clusterName = () => server.cluster?.name || server.about?.cluster || '';
 
-export const path = name => method(name).path.replace('NAME', (shared() ? `${server.about.service}/` : '') + encodeURIComponent(clusterName()));
+/**
+ * path returns that of a method, for the process that GET / has described.
+ * @param {string} name
+ * @returns {string}
+ */
+export function path(name, about = server.about) {
+  const namesakes = about.models?.filter(m => m.name === clusterName()) ?? [];
+  const type = namesakes.length > 1 ? `${about.service}/` : '';
+  return about.methods.find(m => m.name === name).path.replace('NAME', type + encodeURIComponent(clusterName()));
+}
 
-// shared reports whether a gateway has several models with this one's name.
-const shared = () => server.about.models?.filter(m => m.name === clusterName()).length > 1;
-
-// call calls a method with its JSON body and returns the text of the result. The
-// server's own text is the message of the error.
-export async function call(name, body, signal) {
+/**
+ * post calls any method, and returns the text of the result.
+ * @param {string} name
+ * @param {unknown} body
+ * @param {RequestInit} options
+ */
+export async function post(name, body, options) {
   // Views repeat their calls, and each refusal would be audited.
-  if (server.about.redacted && !method(name).query) throw new Error(`${name} needs the role ${method(name).role}`);
-  const answer = await fetch(`.${path(name)}`, {method: 'POST', body: body === undefined ? undefined : JSON.stringify(body), signal});
-  const text = await answer.text();
-  if (!answer.ok) {
-    let message = text;
-    try { message = JSON.parse(text).error.message; } catch { /* not from the server itself */ }
-    throw new Error(message);
+  if (!mayCall(name)) throw new Failure('refused', `${name} needs the role ${neededRole(name)}`);
+  const answer = await request(`.${path(name)}`, {...options, method: 'POST', body: JSON.stringify(body)});
+  return answer.text;
+}
+
+/**
+ * askForText calls a method that leaves the model as it is, and returns the text of the result.
+ * @param {string} name
+ * @param {unknown} [body]
+ * @param {AbortSignal} [signal]
+ */
+export async function askForText(name, body, signal) {
+  if (changesModel(name)) throw new Error(`${name} changes the model, so only Teach may call it`);
+  return post(name, body, {signal});
+}
+
+/**
+ * ask is like askForText, and returns the result.
+ * @param {string} name
+ * @param {unknown} [body]
+ * @param {AbortSignal} [signal]
+ */
+export const ask = async (name, body, signal) => JSON.parse(await askForText(name, body, signal));
+
+/**
+ * askOr is like ask for something that a view can do without. It returns a fallback if the service lacks the method,
+ * or refuses the call, as the original's servers and some methods of an engine do.
+ * @param {unknown} fallback
+ * @param {string} name
+ * @param {unknown} [body]
+ * @param {AbortSignal} [signal]
+ */
+export async function askOr(fallback, name, body, signal) {
+  if (!method(name)) return fallback;
+  try {
+    return await ask(name, body, signal);
+  } catch (error) {
+    if (error.kind !== 'refused') throw error;
+    return fallback;
   }
-  return text;
 }
 
-export const ask = async (name, body, signal) => JSON.parse(await call(name, body, signal));
+const session = 15; // seconds for which a dead server may stay registered
 
-let tag = '';
-
-// evaluation returns the answer of GET /evaluation, or undefined if it has not
-// changed since the last time.
-export async function evaluation(again) {
-  const answer = await fetch(`evaluation${location.search}`, {headers: tag && !again ? {'If-None-Match': tag} : {}});
-  if (answer.status === 304) return undefined;
-  if (!answer.ok) throw new Error((await answer.json()).error.message);
-  tag = answer.headers.get('ETag') || '';
-  return answer.json();
+// mayCallDeadServer reports whether a proxy may still call a server that has died. It then refuses get_status.
+export function mayCallDeadServer() {
+  const {now, processes} = server.cluster;
+  return server.about.kind === 'proxy' && processes.some(p => p.kind === 'server' && p.state === 'away' && now - p.since < session);
 }
 
-async function describe() {
-  const answer = await fetch(`./${location.search}`, {headers: {Accept: 'application/json'}});
-  server.about = await answer.json();
+/**
+ * statuses returns those of all servers, or none while one of them does not answer.
+ * @param {AbortSignal} signal
+ * @returns {Promise<Record<string, string>[]>}
+ */
+export async function statuses(signal) {
+  if (mayCallDeadServer()) return [];
+  return Object.values(await ask('get_status', undefined, signal).catch(() => ({})));
 }
 
-// start gets the description, and then the cluster's events while the page is
-// visible.
-export async function start() {
-  let source = null, heard = 0, fresh = true, again, watch;
-  const now = () => Date.now() / 1000;
-  const lose = () => { if (!server.lost) { server.lost = heard || now(); changed(); } };
-  const close = () => { clearTimeout(again); source?.close(); source = null; };
-  const open = () => {
-    close();
-    source = new EventSource(`cluster${location.search}`);
-    source.onopen = () => { fresh = true; };
-    source.onmessage = e => {
-      heard = now();
-      if (server.lost) describe().then(changed, () => {});
-      server.lost = 0;
-      server.cluster = fresh ? JSON.parse(e.data) : merge(server.cluster, JSON.parse(e.data));
-      fresh = false;
-      changed();
-    };
-    source.onerror = () => {
-      lose();
-      close();
-      again = setTimeout(open, 1000);
-    };
-  };
-  const show = () => { // nothing runs while the page is hidden
-    clearInterval(watch);
-    if (document.hidden) return close();
-    heard = now();
-    watch = setInterval(() => { if (now() - heard > patience) lose(); }, 1000);
-    open();
-  };
-  document.addEventListener('visibilitychange', show);
-  addEventListener('pagehide', close);
-  show();
-  while (!server.about) {
-    try {
-      await describe();
-    } catch {
-      lose();
-      await new Promise(done => { setTimeout(done, 1000); });
-    }
-  }
-  changed();
-}
+let evaluated = {tag: '', text: ''};
 
-// merge adds the new samples, rounds and log lines of an event to the earlier ones.
-export function merge(old, next) {
-  const add = (name, a = [], b = []) => a.concat(b).slice(-keep[name]);
-  const before = new Map(old.processes.map(p => [p.addr, p]));
-  return {
-    ...next,
-    rounds: add('rounds', old.rounds, next.rounds),
-    log: add('log', old.log, next.log),
-    processes: next.processes.map(p => ({...p, samples: add('samples', before.get(p.addr)?.samples, p.samples)})),
-  };
+/**
+ * evaluation returns the answer of GET /evaluation.
+ * @param {AbortSignal} signal
+ */
+export async function evaluation(signal) {
+  const known = evaluated;
+  const answer = await request(`evaluation${location.search}`, {signal, headers: known.tag ? {'If-None-Match': known.tag} : {}});
+  if (answer.status === 304) return JSON.parse(known.text);
+  evaluated = {tag: answer.headers.get('ETag') ?? '', text: answer.text};
+  return JSON.parse(answer.text);
 }

@@ -1,37 +1,20 @@
 // Warns of the columns in which the latest queries differ from the examples.
-import {h, changed} from './draw.js';
-import {server, method, ask} from './server.js';
+import {hasColumns} from './columns.js';
+import {h} from './draw.js';
+import {Loader} from './loader.js';
+import {ask} from './server.js';
 
-const every = 10000; // milliseconds between requests
+const every = 10000; // milliseconds between requests, because queries do not count as the model's activity
 
-/** @type {{key: string, skew?: string}[]} */
-let skewed = [];
-let asked = 0;
-/** @type {boolean | undefined} */
-let hasColumns;
-
-async function refresh() {
-  if (server.lost || !method('get_columns') || Date.now() - asked < every) return;
-  asked = Date.now();
-
-  if (hasColumns === undefined) {
-    const config = JSON.parse(await ask('get_config'));
-    const lacksColumns = server.about.service === 'bandit' ? config.method !== 'adaptive' : config.method === 'items';
-    hasColumns = config.edition >= 2 && !lacksColumns;
-  }
-  if (!hasColumns) return;
-
-  /** @type {typeof skewed} */
-  const columns = await ask('get_columns');
-  skewed = columns.filter(column => column.skew);
-  changed();
-}
+/** @type {Loader<string, {key: string, skew?: string}[]>} */
+const loader = new Loader((_, signal) => ask('get_columns', undefined, signal));
 
 export function skew() {
-  refresh().catch(() => {}); // the view reports a server that does not answer
-  if (!skewed.length) return null;
+  if (!hasColumns()) return null;
+  const columns = loader.get('', Math.floor(Date.now() / every)).value ?? [];
+  const items = columns.filter(column => column.skew).map(column => h('li', null, h('b', null, column.key), `: ${column.skew}.`));
+  if (!items.length) return null;
 
-  const items = skewed.map(column => h('li', null, h('b', null, column.key), `: ${column.skew}.`));
   return h('section', {key: 'skew', class: 'skew', role: 'alert'},
     h('p', {class: 'iswarm'}, 'The latest queries differ from the examples, so their answers may be wrong.'),
     h('ul', {class: 'risks'}, items));

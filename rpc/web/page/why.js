@@ -1,37 +1,45 @@
-// Finds the words of a text that speak for an answer.
-import {ask} from './server.js';
+// Finds the columns, and the words of a text, that speak for an answer.
 
 const words = /[\p{L}\p{N}]+(?:['’-][\p{L}\p{N}]+)*/gu;
 
-// unknown returns why the server's answer to a datum means nothing, or '' if it means something.
-export async function unknown(datum, signal) {
-  try {
-    const all = [await ask('explain', datum, signal)].flat();
-    const parts = all.flatMap(one => [...one.features, ...one.neighbors]).filter(part => part.value !== 0);
-    return parts.length && parts.every(part => ['constant', 'prior'].includes(part.key)) ? 'None of these values has been taught.' : '';
-  } catch (e) {
-    return unknownKeys(e);
-  }
+// meaningless returns why an answer means nothing, or '' if it means something. It takes the result of explain, which
+// servers of the original do not have.
+export function meaningless(explanation = []) {
+  const parts = [explanation].flat().flatMap(one => [...one.features, ...one.neighbors]).filter(part => part.value !== 0);
+  return parts.length && parts.every(part => ['constant', 'prior'].includes(part.key)) ? 'None of these values has been taught.' : '';
 }
 
 // unknownKeys says so if an error is that the server knows no key of a datum.
 export const unknownKeys = e => (/^(rpc_server error: ")?no key of the datum is known/.test(e.message)
   ? 'None of these fields has been taught.' : '');
 
-// reasons returns by how much each word of a text speaks for a label.
-export async function reasons(datum, key, label, signal) {
-  const text = datum[key];
-  if (typeof text !== 'string') return new Map();
-  // Servers of the original, behind a proxy, cannot explain their answers.
-  const all = await ask('explain', datum, signal).catch(() => []), of = all.find(one => one.label === label);
-  return spread(text, key, of?.features || []);
-}
-
 // feature reads the name of a feature that comes from text: KEY$VALUE, with
 // @TYPE#WEIGHTS unless the converter is "auto".
 export function feature(name) {
   const [, key, value] = name.match(/^([^$]*)\$(.*?)(?:@[^@]*#\w+\/\w+)?$/s) || [];
   return value === undefined || key.endsWith('@str') ? null : {key, value};
+}
+
+// The parts of an answer that belong to no column.
+const general = ['constant', 'prior', 'trend', 'network'];
+
+// featureName returns what a feature stands for, in the user's words. Several features of a number have the same name.
+export function featureName(key) {
+  const [, column, measure, of] = key.match(/^(.*)@history\$([^:]*)(?::(.*))?$/s) ?? [];
+  if (measure) return `${column}: ${measure.replaceAll('_', ' ')} in ${of ? `the history of ${of}` : 'its history'}`;
+
+  const word = feature(key);
+  return word ? `${word.key.replace(/@.*/s, '')}: ${word.value}` : key.replace(/@[^@]*$/, '');
+}
+
+// reasonsOf adds up the features that have the same name. The largest part comes first.
+export function reasonsOf(features) {
+  const sums = new Map();
+  for (const {key, value} of features.filter(f => !general.includes(f.key))) {
+    const name = featureName(key);
+    sums.set(name, (sums.get(name) ?? 0) + value);
+  }
+  return [...sums].map(([name, value]) => ({name, value})).sort((a, b) => Math.abs(b.value) - Math.abs(a.value));
 }
 
 // spread gives the values of features to the words that they contain or are part of.

@@ -5,7 +5,7 @@ const small = ['no', 'one', 'two', 'three', 'four', 'five', 'six', 'seven', 'eig
 // inWords writes small numbers as words.
 export const inWords = n => small[n] ?? whole(n);
 
-export const upper = s => s[0].toUpperCase() + s.slice(1);
+export const upper = s => s.charAt(0).toUpperCase() + s.slice(1);
 
 // plural returns "1 server" or "3 servers".
 export const plural = (n, what, number = whole) => `${number(n)} ${what}${n === 1 ? '' : 's'}`;
@@ -21,7 +21,27 @@ export const score = (x, digits = 2) => {
 // short writes any number with three significant digits.
 export const short = x => Math.abs(x) >= 1000 ? (x < 0 ? '−' : '') + whole(Math.abs(x)) : (x < 0 ? '−' : '') + Number(Math.abs(x).toPrecision(3));
 
-export const percent = x => `${Math.round(100 * x)} %`;
+// decimalsFor returns how many decimals some numbers need, so that the largest has two digits, and those that differ by
+// more than a thousandth of it are written differently.
+export function decimalsFor(numbers, least = 2) {
+  const most = 8, largest = Math.max(0, ...numbers.map(Math.abs)), sorted = numbers.toSorted((a, b) => a - b);
+  const gaps = sorted.slice(1).map((x, i) => x - sorted[i]).filter(gap => gap > largest / 1000);
+  const decimals = x => Math.ceil(-Math.log10(x));
+  const needed = largest > 0 ? Math.max(decimals(largest) + 1, ...gaps.map(decimals)) : 0;
+  return Math.max(least, Math.min(most, needed));
+}
+
+// hundredths writes a share in percent, without the sign. Only all is 100, and only nothing is 0.
+export function hundredths(share) {
+  const x = 100 * share;
+  if (x >= 99.5 && x < 100) return String(Math.min(99.9, Number(x.toFixed(1))));
+  return String(x > 0 && x < 0.5 ? Number(x.toPrecision(1)) : Math.round(x));
+}
+
+export const percent = share => `${hundredths(share)} %`;
+
+// probabilityText writes a probability, which a model never knows to be 1.
+export const probabilityText = p => (p > 0.999 ? 'above 0.999' : short(p));
 
 // size writes bytes.
 export const size = bytes => {
@@ -44,14 +64,17 @@ export const spanInWords = s => plural(Math.max(1, Math.round(s / unit(s)[0])), 
 // clock writes the time of day, of Unix seconds.
 export const clock = (t, seconds = true) => new Date(t * 1000).toLocaleTimeString('en-GB', seconds ? undefined : {hour: '2-digit', minute: '2-digit'});
 
+// moment writes the day and the time, of Unix seconds.
+export const moment = t => new Date(t * 1000).toLocaleString('en-GB', {day: 'numeric', month: 'short', hour: '2-digit', minute: '2-digit'});
+
 // and joins a list: "a, b and c".
 export const and = list => list.length < 2 ? list.join('') : `${list.slice(0, -1).join(', ')} and ${list.at(-1)}`;
 
 // first returns the start of a long text.
 export const first = (text, n) => text.length > n ? `${text.slice(0, n - 1).trimEnd()}…` : text;
 
-// valueText writes a value of a datum. Digits are not grouped, because a number may be a year or a code.
-export const valueText = x => (typeof x !== 'number' || Number.isInteger(x) ? String(x) : short(x).replaceAll(',', ''));
+// valueText writes a value of a datum. It leaves out only the digits that are noise of floating-point arithmetic.
+export const valueText = x => (typeof x !== 'number' || Number.isInteger(x) ? String(x) : String(Number(x.toPrecision(12))));
 
 // textOf writes a datum.
 export const textOf = datum => Object.entries(datum).map(([key, value]) => (typeof value === 'string' && Object.keys(datum).length === 1 ? value : `${key}: ${valueText(value)}`)).join(', ');
