@@ -27,11 +27,12 @@ import (
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/engines"
+	"github.com/jubatus/jubatus-go/learner/evaluation"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/client"
 )
 
-// Config configures an engine. Either Text or Model is required.
+// Config configures an engine. Text or Model is required. With both, the model must fit that configuration.
 type Config struct {
 	Type  string       // of the engine, as in the servers' names: "classifier", "nearest_neighbor"
 	Text  string       // the configuration in JSON, as for servers
@@ -106,6 +107,14 @@ func (m *model) Settle() {
 	if e, ok := m.engine.(interface{ Settle() }); ok {
 		e.Settle()
 	}
+}
+
+// Test implements evaluation.Tester. An engine without quantiles has no ranges.
+func (m *model) Test(pairs []evaluation.Pair) evaluation.Coverage {
+	if e, ok := m.engine.(evaluation.Tester); ok {
+		return e.Test(pairs)
+	}
+	return evaluation.Coverage{}
 }
 
 // Close implements client.Transport.
