@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -21,7 +22,7 @@ type Tab struct {
 	Context context.Context
 	mu      sync.Mutex
 	printed []string // errors and warnings on the console
-	refused string   // the end of the URL whose refusal by the server is expected, if any; guarded by mu
+	refused []string // parts of the URLs whose requests are expected to fail; guarded by mu
 }
 
 // StartBrowser starts Chromium without a window. Its tabs do not share anything with the
@@ -58,7 +59,7 @@ func StartBrowser(t testing.TB) context.Context {
 func OpenTab(t testing.TB, browser context.Context, url, theme string, width, height int64) *Tab {
 	t.Helper()
 	ctx, closeTab := chromedp.NewContext(browser)
-	p := &Tab{Context: ctx}
+	p := &Tab{Context: ctx, refused: []string{"/estimate_quantiles"}} // only its refusal shows that a model has too few errors
 	messages := chromedp.Console(ctx)
 	read := make(chan struct{})
 	go func() {
@@ -69,7 +70,8 @@ func OpenTab(t testing.TB, browser context.Context, url, theme string, width, he
 			}
 			if m.IsException() || m.Type == "error" || m.Type == "warning" {
 				p.mu.Lock()
-				if p.refused == "" || !strings.HasSuffix(m.URL, p.refused) {
+				tolerated := slices.ContainsFunc(p.refused, func(part string) bool { return strings.Contains(m.URL, part) })
+				if m.IsException() || !tolerated {
 					p.printed = append(p.printed, m.String()+" "+m.URL)
 				}
 				p.mu.Unlock()
@@ -95,11 +97,11 @@ func OpenTab(t testing.TB, browser context.Context, url, theme string, width, he
 	return p
 }
 
-// Tolerate ignores that the server refuses the calls whose URL ends in some way.
-func (p *Tab) Tolerate(suffix string) {
+// Tolerate ignores the failures of the requests whose URLs contain a text. It does not ignore exceptions.
+func (p *Tab) Tolerate(part string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.refused = suffix
+	p.refused = append(p.refused, part)
 }
 
 func (p *Tab) console() string {

@@ -60,16 +60,22 @@ function similar({result: list}) {
   return [title(method === 'items' ? 'Recommended' : 'Most like', list[0].id), bars(list.map((r, i) => ({name: r.id, value: r.score, first: i === 0})))];
 }
 
+// features shows the first ones that the converter has extracted.
+function features({result: list}) {
+  const most = 12;
+  const text = list.length ? 'This is what engines see of the data, and how much each part counts.' : 'Parts that all documents have count for nothing. Count different ones.';
+  const shown = all ? list : list.slice(0, most);
+  return [title('', plural(list.length, 'feature'), text), bars(shown.map(f => ({name: f.key, value: f.value})), {showMore, more: list.length - shown.length})];
+}
+
 // views shows results by their type.
 const views = {
   '[[estimate_result]]': labels,
   '[double]': estimate,
   double: outlier,
   '[id_with_score]': similar,
-  '[feature]': ({result: list}) => [title('', plural(list.length, 'feature'), list.length ? 'This is what engines see of the data, and how much each part counts.'
-    : 'Parts that all documents have count for nothing. Count different ones.'),
-    bars(list.slice(0, 12).map(f => ({name: f.key, value: f.value})), {})],
-  cluster_distance: ({result: {cluster, distance}}) => title('Belongs to', `cluster ${cluster}`, `Its distance from the center is ${number(distance)}.`),
+  '[feature]': features,
+  cluster_distance: ({result: {cluster, distance}}) => title('Belongs to', `cluster ${cluster}`, `Its distance from the center is ${number(Number(distance).toFixed(9))}.`),
 };
 
 // answer shows what query has returned. A lesson is what Teach has just done with the same data.

@@ -41,6 +41,12 @@ export function baselines(service, field, enough) {
     `${what} on the last ${whole(field.compared)} examples${sampled}: ${figures.join(', ')}.`);
 }
 
+// coverage says how often a regression's value was in the range that the view Try shows.
+export function coverage(field, enough) {
+  if (!(field?.ranges >= enough)) return null;
+  return h('p', {class: 'read baselines'}, `The 90 % range had the value in ${percent(field.within_90)} of ${whole(field.ranges)} tests.`);
+}
+
 // earnings shows the baselines of a bandit's totals. Those of a window rest on too few explored choices.
 export function earnings(field, enough) {
   const sentences = [];

@@ -31,6 +31,12 @@ export function hasColumns() {
   return Boolean(method('get_columns')) && edition >= 2 && !lacksThem;
 }
 
+// isCalibrated reports whether the model keeps what get_thresholds and estimate_quantiles need.
+export function isCalibrated() {
+  const {edition, method: name, converter, evaluate} = server.config;
+  return edition >= 3 && name === 'adaptive' && (converter ?? 'auto') === 'auto' && evaluate !== false;
+}
+
 /**
  * @param {AbortSignal} signal
  * @returns {Promise<Learned>}

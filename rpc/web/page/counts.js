@@ -3,7 +3,7 @@ import {h} from './draw.js';
 import {ask, method, server} from './server.js';
 import {whole} from './words.js';
 
-/** @typedef {{method?: string, learned?: number, labels?: number, rows?: number, features?: number, reloaded?: boolean}} Facts */
+/** @typedef {{method?: string, learned?: number, labels?: number, examples?: Record<string, number>, rows?: number, features?: number, reloaded?: boolean}} Facts */
 
 // sinceStart names the period that the evaluation covers.
 export const sinceStart = () => (server.cluster?.ensemble ? 'since the running servers started' : 'since the server started');
@@ -15,8 +15,8 @@ export const sinceStart = () => (server.cluster?.ensemble ? 'since the running s
  */
 export async function labelCounts(signal) {
   if (!method('get_labels')) return {};
-  const examples = Object.values(await ask('get_labels', undefined, signal));
-  return {learned: examples.reduce((sum, n) => sum + n, 0), labels: examples.length};
+  const examples = await ask('get_labels', undefined, signal), each = Object.values(examples);
+  return {examples, learned: each.reduce((sum, n) => sum + n, 0), labels: each.length};
 }
 
 /**

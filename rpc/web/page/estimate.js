@@ -10,10 +10,11 @@ const mostReasons = 6;
  * @param {import('./query.js').Answer} answer
  * @param {{lesson?: {before?: number[]}}} options
  */
-export function estimate({result: [value], explanation}, {lesson}) {
+export function estimate({result: [value], range, explanation}, {lesson}) {
   const target = targetName();
   const sentences = [
     target && `This is the estimate of ${target}.`,
+    range && `In nine of ten cases, it is between ${number(range[0])} and ${number(range[1])}.`,
     lesson?.before && `Before you taught it, it said ${number(lesson.before[0])}.`,
   ];
   return [title('About', number(value), sentences.filter(Boolean).join(' ')), explanation && reasons(explanation)];

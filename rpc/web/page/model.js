@@ -2,7 +2,7 @@
 // latest mistakes. The server answers each example before it learns from it.
 import {h, changed} from './draw.js';
 import {server, method, evaluation, statuses} from './server.js';
-import {baselines, earnings, popularity, recent, size} from './baselines.js';
+import {baselines, coverage, earnings, popularity, recent, size} from './baselines.js';
 import {counts, labelCounts, sinceStart, statusCounts} from './counts.js';
 import {curve} from './curve.js';
 import {suspect} from './follow.js';
@@ -10,10 +10,11 @@ import {before, legend, ownVersions, reloads, rollback, shiftTime, sinceReload, 
 import {replacementText} from './identity.js';
 import {Loader} from './loader.js';
 import {matrix} from './matrix.js';
-import {feature, featureName} from './why.js';
+import {reasonsOf} from './why.js';
 import {measured} from './measured.js';
 import {skew} from './skew.js';
 import {teachings} from './teach.js';
+import {thresholds} from './thresholds.js';
 import * as anomaly from './anomalies.js';
 import * as bandit from './arms.js';
 import * as clustering from './clusters.js';
@@ -73,9 +74,12 @@ function lead(title, text, facts, count) {
 
 // push shows how much parts of the data spoke for the answer and for the truth.
 function push(m, said, was) {
-  const top = Math.max(...m.features.map(f => Math.abs(f.value))), width = f => ({width: `${100 * Math.abs(f.value) / top}%`});
-  const sorted = [...m.features.filter(f => f.value > 0).slice(0, 4), ...m.features.filter(f => f.value < 0).slice(0, 3)];
-  const name = f => h('span', {class: 'cut'}, !f.key.includes('@history') && feature(f.key)?.value || featureName(f.key)), bar = f => h('span', null, h('i', {style: width(f)}));
+  const reasons = reasonsOf(m.features);
+  if (!reasons.length) return null;
+
+  const width = f => ({width: `${100 * Math.abs(f.value / reasons[0].value)}%`});
+  const sorted = [...reasons.filter(f => f.value > 0).slice(0, 4), ...reasons.filter(f => f.value < 0).slice(0, 3)];
+  const name = f => h('span', {class: 'cut', title: f.name}, f.name), bar = f => h('span', null, h('i', {style: width(f)}));
   return h('ul', {class: 'push'}, h('li', {class: 'h'}, h('span', {class: 'cut'}, was), h('span', {class: 'cut'}, said)),
     sorted.map(f => h('li', null, f.value > 0 ? [name(f), bar(f)] : [bar(f), name(f)])));
 }
@@ -111,7 +115,25 @@ export function view() {
   const {value, problem} = loader.get('', [server.activity, teachings()]);
   if (!value) return problem && !server.trouble && [h('h1', null, 'No figures'), h('p', {class: 'sub isbad'}, upper(problem))];
   const {data, facts, content} = value;
-  return [skew(), method('get_evaluation') && quality(data, facts), content && contents().view(content, facts)];
+  return [skew(), method('get_evaluation') && [quality(data, facts), details(data, facts)], content && contents().view(content, facts)];
+}
+
+// isTested reports whether the evaluation has enough answers of the present model.
+function isTested(data) {
+  if (!data || kinds[server.about.service].count(data) < enough) return false;
+  const isPresent = sinceReload(data.curve, reloads().at(-1)).length > 0;
+  return isPresent && size(recent(data)) >= enough / 2;
+}
+
+// details shows the labels, their thresholds and the mistakes. Only the thresholds are a part of the model, so a loaded
+// one has them before it is tested.
+function details(data, facts) {
+  const ofLabel = facts.learned >= enough && thresholds(facts.examples, data?.labels ?? []);
+  if (!isTested(data)) return ofLabel;
+
+  const reload = reloads().at(-1);
+  const latest = data.mistakes && mistakes(data.mistakes.filter(m => !reload || m.at > reload.at));
+  return data.labels ? h('div', {class: 'split'}, h('div', null, matrix(data), ofLabel), latest) : latest && h('div', null, latest);
 }
 
 // quality shows the server's own figures or, until it has enough, those of its model file or version.
@@ -124,27 +146,24 @@ function quality(data, facts) {
   const unit = data.rewards === undefined ? 'example' : 'reward', points = sinceReload(data.curve, reload);
   const shifted = shiftTime(points), drifted = before(points), named = versionAt(shifted) ?? drifted;
   const plot = guess => curve(data.curve, {...kind, versions: ownVersions(), challenger: server.history.challenger, reloads: reloads(), named, guess, unit: `${unit}s`});
-  const isUntested = !points.length || size(recent(data)) < enough / 2;
-  if (reload && isUntested) return [lead(...afterReload(reload), facts, 0), plot(), legend(kind, enough)];
+  if (reload && !isTested(data)) return [lead(...afterReload(reload), facts, 0), plot(), legend(kind, enough)];
 
   if (count < enough) {
     const needed = {bandit: 'rewards', recommender: 'tested updates'}[server.about.service] ?? 'tested examples';
     const how = kind === kinds.recommender ? ' Only some updates are tested.' : '';
     return lead('Too early to tell', `Its quality is shown from ${enough} ${needed} on, counted ${sinceStart()}.${how}`, facts, count);
   }
-  if (isUntested) {
+  if (!isTested(data)) {
     return lead('Too early to tell', `The model has learned ${plural(count, unit)} ${sinceStart()}, but has answered too few of them beforehand. Teach it some more.`, facts, 0);
   }
 
   const picture = plot(recent(data).baselines?.most_frequent_accuracy);
   const isMarked = picture && reload?.at >= data.curve[0].until;
-  const ownMistakes = data.mistakes?.filter(m => !reload || m.at > reload.at);
   return [lead(kind.title(data), kind.text(size(recent(data))), {...facts, reloaded: isMarked}, count), baselines(server.about.service, recent(data).baselines, enough),
-    kind === kinds.bandit && earnings(data.baselines, enough), popularity(recent(data)), picture, picture && legend(kind, enough),
+    coverage(data.last_5000.baselines, enough), kind === kinds.bandit && earnings(data.baselines, enough), popularity(recent(data)), picture, picture && legend(kind, enough),
     isMarked && h('p', {class: 'read changed reloaded'}, `${replacementText(reload)} The black line marks that.`),
     shifts(shifted), drifts(points, drifted),
-    file && h('p', {class: 'read'}, `At first: ${file.title}, ${file.text}`),
-    data.labels || ownMistakes ? h('div', {class: data.labels ? 'split' : ''}, data.labels && matrix(data), ownMistakes && mistakes(ownMistakes)) : null];
+    file && h('p', {class: 'read'}, `At first: ${file.title}, ${file.text}`)];
 }
 
 // afterReload returns the headline and the sentences for a model that has not been tested since it replaced another one.

@@ -1,8 +1,8 @@
 // Asks the model about what is in the box of the view Try. None of these calls changes it.
-import {unlearned} from './columns.js';
+import {isCalibrated, unlearned} from './columns.js';
 import {body, engine, values} from './engines.js';
 import {isTemporary} from './request.js';
-import {ask, method, server} from './server.js';
+import {ask, askOr, method, server} from './server.js';
 import {datumOf, dropped} from './typed.js';
 import {meaningless, spread, unknownKeys} from './why.js';
 
@@ -11,6 +11,7 @@ import {meaningless, spread, unknownKeys} from './why.js';
  * @property {any} result of the engine's method, or null if the model has learned too little
  * @property {string} unknown why the result means nothing, if it does not
  * @property {any} [explanation] the result of explain
+ * @property {number[]} [range] in which the value of a regression is with a probability of 90 %
  * @property {number} [probability] of the best label
  * @property {Map<string, number>} words how much each word of the long field speaks for a label
  * @property {string} speaksFor that label
@@ -31,6 +32,9 @@ export async function query(fields, learned, signal) {
 
   const isExplained = method('explain') && server.about.service !== 'anomaly';
   answer.unknown ||= isExplained ? meaningless(answer.explanation) : unlearned(datum, learned.columns);
+
+  const hasRange = method('estimate_quantiles') && isCalibrated() && !answer.unknown;
+  if (hasRange) [answer.range] = await askOr([], 'estimate_quantiles', {data: [datum], levels: [0.05, 0.95]}, signal);
 
   const scores = learned.labels && answer.result?.[0];
   if (!(scores?.length > 1)) return answer;

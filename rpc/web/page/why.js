@@ -23,23 +23,28 @@ export function feature(name) {
 // The parts of an answer that belong to no column.
 const general = ['constant', 'prior', 'trend', 'network'];
 
-// featureName returns what a feature stands for, in the user's words. Several features of a number have the same name.
-export function featureName(key) {
-  const [, column, measure, of] = key.match(/^(.*)@history\$([^:]*)(?::(.*))?$/s) ?? [];
-  if (measure) return `${column}: ${measure.replaceAll('_', ' ')} in ${of ? `the history of ${of}` : 'its history'}`;
+// originOf returns the column that a feature comes from, and its word or category, if it has one. A number from the
+// history of an id counts as a column, whatever period it covers.
+function originOf(key) {
+  const [, id, measure, of] = key.match(/^(.*?)@history\$([a-z]+)\w*(?::(.*?))?(?:@[a-z]+)?$/s) ?? [];
+  if (measure) return {column: `history of ${id}: ${measure}${of ? ` of ${of}` : ''}`};
 
   const word = feature(key);
-  return word ? `${word.key.replace(/@.*/s, '')}: ${word.value}` : key.replace(/@[^@]*$/, '');
+  return word ? {column: word.key, word: word.value} : {column: key.replace(/@[^@]*$/, '')};
 }
 
-// reasonsOf adds up the features that have the same name. The largest part comes first.
+// reasonsOf adds up the features of each number, category and word, and names them as the user would. The largest part
+// comes first.
 export function reasonsOf(features) {
-  const sums = new Map();
-  for (const {key, value} of features.filter(f => !general.includes(f.key))) {
-    const name = featureName(key);
-    sums.set(name, (sums.get(name) ?? 0) + value);
-  }
-  return [...sums].map(([name, value]) => ({name, value})).sort((a, b) => Math.abs(b.value) - Math.abs(a.value));
+  const parts = features.filter(f => !general.includes(f.key)).map(({key, value}) => ({...originOf(key), value}));
+  const columns = Map.groupBy(parts, part => part.column);
+  const reasons = [...columns].flatMap(([column, own]) => {
+    const words = [...new Set(own.map(part => part.word).filter(Boolean))];
+    const byWord = Map.groupBy(own, part => part.word ?? (words.length === 1 ? words[0] : ''));
+    const nameOf = word => (word && columns.size > 1 ? `${column}: ${word}` : word || column);
+    return [...byWord].map(([word, group]) => ({name: nameOf(word), value: group.reduce((sum, part) => sum + part.value, 0)}));
+  });
+  return reasons.sort((a, b) => Math.abs(b.value) - Math.abs(a.value));
 }
 
 // spread gives the values of features to the words that they contain or are part of.

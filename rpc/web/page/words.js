@@ -50,7 +50,7 @@ export const size = bytes => {
 };
 
 // milliseconds writes an answer time, which is in seconds.
-export const milliseconds = s => `${s * 1000 >= 10 ? Math.round(s * 1000) : (s * 1000).toFixed(1)} ms`;
+export const milliseconds = s => `${s * 1000 >= 10 ? Math.round(s * 1000) : (s * 1000).toFixed(s < 1e-4 ? 2 : 1)} ms`;
 
 const units = [[1, 'second', 's'], [60, 'minute', 'min'], [3600, 'hour', 'h'], [86400, 'day', 'd']];
 const unit = s => units.findLast(([size]) => s >= 2 * size) || units[0];
