@@ -1,6 +1,6 @@
 // The fields of the view Try, in which the user writes a datum.
 import {h} from './draw.js';
-import {teachKeys} from './teach.js';
+import {dataField} from './teach.js';
 import {sent} from './typed.js';
 import {marked} from './why.js';
 
@@ -51,7 +51,7 @@ function area(field, words, setter) {
     h('textarea', {
       class: 'text', 'aria-label': field.name, rows: 1, value: field.value, spellcheck: 'false',
       placeholder: field.name === 'text' ? 'Write something, such as: cheap pills, no questions asked' : 'Write something',
-      onkeydown: teachKeys, oninput: setter(field, 'value'),
+      ...dataField, oninput: setter(field, 'value'),
     }));
 }
 
@@ -67,13 +67,13 @@ function line(field, i, setter) {
   return [
     h(field.wraps ? 'textarea' : 'input', {
       class: 'name', 'aria-label': `Name of field ${i + 1}`, placeholder: 'name', value: field.name,
-      onkeydown: teachKeys, oninput: setter(field, 'name'),
+      ...dataField, oninput: setter(field, 'name'),
     }),
     h('input', {
       class: 'value', 'aria-label': field.name || `Value of field ${i + 1}`, placeholder: 'text or number', value: field.value,
-      onkeydown: teachKeys, oninput: setter(field, 'value'),
+      ...dataField, oninput: setter(field, 'value'),
     }),
-    h('select', {'aria-label': `Type of field ${i + 1}`, value: kind, onkeydown: teachKeys, onchange: setter(field, 'type')},
+    h('select', {'aria-label': `Type of field ${i + 1}`, value: kind, ...dataField, onchange: setter(field, 'type')},
       ['text', 'number'].map(one => h('option', {value: one, selected: one === kind}, one))),
   ];
 }

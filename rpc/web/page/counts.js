@@ -42,7 +42,7 @@ export function counts(facts, evaluated) {
     ['Users', facts.method === 'items' && facts.rows],
     ['Labels', facts.labels],
     ['Features', facts.features],
-    [server.about.service === 'bandit' ? 'Rewards' : 'Tested', evaluated, facts.reloaded ? `${sinceStart()}, with those of the replaced model` : sinceStart()],
+    [server.about.service === 'bandit' ? 'Rewards' : 'Tested', evaluated, facts.reloaded ? 'also with the replaced model' : sinceStart()],
   ];
   const fact = (name, value, note) => h('div', null, h('dt', null, name), h('dd', null, value, note && h('small', null, note)));
   return h('dl', {class: 'facts'}, facts.method && fact('Method', facts.method),

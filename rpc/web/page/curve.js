@@ -25,6 +25,18 @@ export function smooth(points, value, restarts = []) {
   });
 }
 
+// answered returns the curve of an evaluation without the first examples, which came while a classifier was empty. The
+// headline does not count them as mistakes either.
+export function answered({curve: points, baselines}) {
+  let left = baselines?.unanswered ?? 0;
+  return points.map(p => {
+    if (!left || p.right === undefined) return p;
+    const skipped = Math.min(left, p.examples - p.right);
+    left = p.right > 0 ? 0 : left - skipped;
+    return {...p, examples: p.examples - skipped};
+  });
+}
+
 // round returns the next number such as 10, 20 or 50.
 function round(x) {
   const power = 10 ** Math.floor(Math.log10(x));
@@ -40,9 +52,9 @@ function steps(max) {
 }
 
 export function curve(data, {value, write, top, guess, unit, versions, named, challenger, reloads}) {
-  const points = smooth(data, value, reloads.map(r => r.at)), last = points.at(-1);
+  const points = smooth(answered(data), value, reloads.map(r => r.at)), last = points.at(-1);
   if (points.length < 2) return null;
-  const other = beside(smooth(challenger?.curve || [], value), last[0]), kept = place(versions, points, named);
+  const other = beside(smooth(challenger ? answered(challenger) : [], value), last[0]), kept = place(versions, points, named);
   const high = top || round(Math.max(...[...points, ...other].map(p => p[1])) || 1);
   const x = n => 1000 * n / last[0], y = v => 100 * (1 - Math.max(0, Math.min(high, v)) / high);
   const at = (v, text, isLeftward) => h('span', {style: {right: isLeftward ? '56px' : '0', top: `calc(${y(v)}% - 20px)`}}, text);

@@ -4,7 +4,7 @@
 // process and the model who they are. Its result decides what the page says, and which answers are outdated.
 import {changed} from './draw.js';
 import {identify, news, subjectOf} from './identity.js';
-import {Failure, readEvents, request} from './request.js';
+import {allowRequests, Failure, readEvents, request} from './request.js';
 import {mayCallDeadServer, noHistory, path, server} from './server.js';
 
 // All of these are milliseconds.
@@ -77,6 +77,7 @@ function show() {
   stream?.abort();
   if (document.hidden) return;
   heard = Date.now();
+  allowRequests();
   listen();
   check();
 }
@@ -118,8 +119,7 @@ function receive(cluster) {
 
 // tick does what is due.
 function tick() {
-  // Each request with a wrong token is audited. The next attempt is made when the page becomes visible again.
-  if (document.hidden || failure?.kind === 'token') return;
+  if (document.hidden) return;
 
   const now = Date.now();
   if (now >= checking.due && !checking.running) check();

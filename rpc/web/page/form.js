@@ -4,7 +4,7 @@ import {h, changed} from './draw.js';
 import {server, askForText, changesModel, forSubject, mayCall, method} from './server.js';
 import {awaited} from './answer.js';
 import {Loader} from './loader.js';
-import {taughtResult, teach, teachButton, teachKeys, teachOutcome} from './teach.js';
+import {dataField, taughtResult, teach, teachButton, teachOutcome} from './teach.js';
 import {body} from './engines.js';
 import {program, json} from './code.js';
 import {literal} from './typed.js';
@@ -99,13 +99,13 @@ function choose(name) {
 }
 
 // input is the field for one value.
-function input(leaf, onkeydown) {
+function input(leaf, attributes) {
   const id = `in-${leaf.path}`, number = simple(leaf.type) && leaf.type !== 'string';
   const oninput = event => {
     form().given[leaf.path] = event.target.value;
     changed();
   };
-  const common = {id, value: typedIn(leaf), 'aria-describedby': `${id}-doc`, oninput, onkeydown};
+  const common = {id, value: typedIn(leaf), 'aria-describedby': `${id}-doc`, oninput, ...attributes};
   return h('div', {class: 'argument', key: leaf.path}, h('label', {for: id}, leaf.name),
     h('input', {...common, autocomplete: 'off', inputmode: number ? 'decimal' : null, required: number}),
     h('small', {id: `${id}-doc`}, leaf.doc));
@@ -149,15 +149,15 @@ export function view() {
   try { values = args(m); } catch { /* shown when the form is sent */ }
 
   const teaches = changesModel(m.name), intent = intentOf(m.name, values), answer = values && answerTo(m.name, values);
-  const onkeydown = teaches ? teachKeys : null;
+  const attributes = teaches ? dataField : {};
   return h('div', {class: 'pair'},
     h('section', {'aria-label': 'Call'},
       h('form', {class: 'composer', onsubmit: submit},
         h('div', {class: 'field'},
           h('div', {class: 'argument'}, h('label', {for: 'method'}, 'Method'),
-            h('select', {id: 'method', value: m.name, onkeydown, onchange: e => choose(e.target.value)}, all.map(one => h('option', {value: one.name, selected: one === m}, one.name))),
+            h('select', {id: 'method', value: m.name, ...attributes, onchange: e => choose(e.target.value)}, all.map(one => h('option', {value: one.name, selected: one === m}, one.name))),
             h('small', null, m.description)),
-          fields.map(leaf => input(leaf, onkeydown))),
+          fields.map(leaf => input(leaf, attributes))),
         h('div', {class: 'say'}, h('span', {class: 'note'}, teaches ? 'This changes the model.' : ''),
           teaches ? teachButton(m.name, intent) : h('button', {class: 'btn', disabled: server.trouble !== null}, 'Call'))),
       teachOutcome(intent), h('p', {class: 'problem', role: 'alert'}, state.problem)),

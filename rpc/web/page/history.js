@@ -9,15 +9,17 @@ const gap = 8;    // pixels between labels
 
 addEventListener('resize', changed); // other labels fit then
 
-// reloads returns the replacements after which the same servers have had another model. Those of a promoted challenger
-// have evaluated it all along.
-export const reloads = () => server.history.replacements.filter(r => r.cause && r.cause !== 'promote');
+// promotionTime returns since when the present servers answer for the model, or 0 if they always have.
+const promotionTime = () => server.history.replacements.findLast(r => r.cause === 'promote')?.at ?? 0;
+
+// reloads returns the replacements that the running servers have gone through. Their evaluation continues across these.
+export function reloads() {
+  const started = Math.min(...server.cluster.processes.filter(p => p.kind === 'server' && p.state === 'up').map(p => p.since));
+  return server.history.replacements.filter(r => r.cause && r.at > Math.max(started, promotionTime()));
+}
 
 // ownVersions returns those of the servers that answer now.
-export function ownVersions() {
-  const promotion = server.history.replacements.findLast(r => r.cause === 'promote');
-  return server.history.versions.filter(v => !promotion || v.at > promotion.at);
-}
+export const ownVersions = () => server.history.versions.filter(v => v.at > promotionTime());
 
 // sinceReload returns the points of a curve that have only examples of the present model, and the one before them.
 export function sinceReload(curve, reload) {

@@ -43,7 +43,6 @@ const replacements = {
   clear: 'The model was cleared',
   load: 'A saved model was loaded',
   restore: 'The model was restored from a backup',
-  update: 'The model was updated',
 };
 
 /**
@@ -51,8 +50,8 @@ const replacements = {
  * @param {Replacement} replacement
  */
 export function replacementText({cause, from, at}) {
-  const what = replacements[cause] ?? 'Another model was created under this name';
-  return `${what}${from ? ` to v${from}` : ''} on ${moment(at)}.`;
+  if (!cause) return 'Another model was created under this name.';
+  return `${replacements[cause] ?? 'The model was replaced'}${from ? ` to v${from}` : ''} on ${moment(at)}.`;
 }
 
 /**
@@ -76,7 +75,8 @@ export function news(before, now) {
 function succession(before, now) {
   const [old, latest] = [before.replacement, now.replacement];
   const isRecorded = latest && (old || latest.cause);
-  if (isRecorded && latest.at !== old?.at) return replacementText(latest);
+  const isSame = latest?.model === old?.model && latest?.epoch === old?.epoch;
+  if (isRecorded && !isSame) return replacementText(latest);
   if (before.started !== now.started) return `The server started again on ${moment(now.started)}, possibly with another model.`;
 
   const areKnown = before.epoch !== undefined && now.epoch !== undefined;

@@ -145,7 +145,7 @@ function quality(data, facts) {
 
   const unit = data.rewards === undefined ? 'example' : 'reward', points = sinceReload(data.curve, reload);
   const shifted = shiftTime(points), drifted = before(points), named = versionAt(shifted) ?? drifted;
-  const plot = guess => curve(data.curve, {...kind, versions: ownVersions(), challenger: server.history.challenger, reloads: reloads(), named, guess, unit: `${unit}s`});
+  const plot = guess => curve(data, {...kind, versions: ownVersions(), challenger: server.history.challenger, reloads: reloads(), named, guess, unit: `${unit}s`});
   if (reload && !isTested(data)) return [lead(...afterReload(reload), facts, 0), plot(), legend(kind, enough)];
 
   if (count < enough) {

@@ -50,6 +50,16 @@ export function failureOf(status, text) {
 // base is the page's folder. Its address has no password, which fetch would refuse.
 export const base = location.origin + location.pathname.replace(/[^/]*$/, '');
 
+// The browser forgets a password that was refused. It would answer the next request with its dialog, and the page could
+// not remove the rows meanwhile. Each refusal is also audited.
+/** @type {Failure | null} */
+let refusal = null;
+
+// allowRequests ends the pause that follows the refusal of the token.
+export function allowRequests() {
+  refusal = null;
+}
+
 /**
  * exchange makes a request, and returns what a function reads from a successful answer.
  * @template T
@@ -58,6 +68,8 @@ export const base = location.origin + location.pathname.replace(/[^/]*$/, '');
  * @param {(answer: Response) => Promise<T>} read
  */
 async function exchange(path, options, read) {
+  if (refusal) throw refusal;
+
   let answer, text;
   try {
     answer = await fetch(base + path, {...options, headers: {...options.headers, 'X-Jubatus-Page': '1'}});
@@ -66,7 +78,10 @@ async function exchange(path, options, read) {
   } catch {
     throw new Failure('lost', `${location.host} has not answered`);
   }
-  throw failureOf(answer.status, text);
+
+  const failure = failureOf(answer.status, text);
+  if (failure.kind === 'token') refusal = failure;
+  throw failure;
 }
 
 /**

@@ -107,15 +107,16 @@ export function teachButton(name, intent) {
   return h('button', {class: isSpent(intent) ? 'btn spent' : 'btn', disabled: server.trouble !== null, 'aria-busy': String(isTeaching())}, 'Teach');
 }
 
-/**
- * teachKeys handles the keys in a form that teaches. Enter alone would submit it from any field, when it is only half filled.
- * @param {KeyboardEvent} event
- */
-export function teachKeys(event) {
-  if (event.key !== 'Enter' || event.isComposing) return;
-  const isShortcut = event.ctrlKey || event.metaKey;
-  if (isShortcut || event.target.localName !== 'textarea') event.preventDefault();
-  if (isShortcut) event.target.form.requestSubmit();
+// dataField has the attributes of a field in which Enter must not teach, because other fields follow. It takes the field
+// out of its form, and lets only Ctrl+Enter submit that.
+export const dataField = {form: '', onkeydown: submitByShortcut};
+
+/** @param {KeyboardEvent} event */
+function submitByShortcut(event) {
+  const isShortcut = event.key === 'Enter' && (event.ctrlKey || event.metaKey);
+  if (!isShortcut) return;
+  event.preventDefault();
+  event.target.closest('form').requestSubmit();
 }
 
 /**
