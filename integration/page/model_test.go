@@ -45,6 +45,11 @@ func TestPageShowsTheModel(t *testing.T) {
 	for i := range 90 {
 		visits = append(visits, []any{"", map[string]any{"at": fmt.Sprintf("2024-0%d-01 00:00", 1+i%3*4), "plan": fmt.Sprint("p", i%3)}})
 	}
+	var payments [][]any
+	for range 20 {
+		call := append(slices.Repeat([][]any{{"fine", map[string]any{"shop": "a"}}}, 19), []any{"<i>fraud</i>", map[string]any{"shop": "b"}})
+		payments = append(payments, []any{"train", call})
+	}
 	// examples returns a call of train with n times the same example.
 	examples := func(n int, head any) []any {
 		return []any{"train", slices.Repeat([][]any{{head, map[string]any{"shop": "a"}}}, n)}
@@ -61,6 +66,9 @@ func TestPageShowsTheModel(t *testing.T) {
 		"first-call": {harness.TaughtServer(t, "classifier", examples(300, "fine")), []string{"Too early to tell", "has learned 300 examples"}},
 		"backfill": {harness.TaughtServer(t, "classifier", examples(300, "fine"), examples(400, "fine"), examples(100, "fraud")),
 			[]string{"does not beat the most frequent label or the previous label", "the most frequent label 80", "shares of the labels jumped"}},
+		"rare": {harness.TaughtServer(t, "classifier", payments...),
+			[]string{"The average precision for <i>fraud</i> is", "Guessing would have a precision of 5 %", "of the label are found"}},
+		"range": {servePrices(t), []string{"The 90 % range had the value in"}},
 		"step": {harness.TaughtServer(t, "regression", examples(100, 10), examples(100, 30)),
 			[]string{"does not beat the mean or the previous value", "on the last 100 examples", "the mean 20"}},
 		"clusters": {learnedServer(t, "clustering", "--ignore", "noise"),

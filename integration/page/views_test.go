@@ -12,6 +12,7 @@ import (
 
 	cdp "github.com/chromedp/cdproto/network"
 	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
 
 	"github.com/jubatus/jubatus-go/docs"
 	"github.com/jubatus/jubatus-go/integration/internal/harness"
@@ -144,7 +145,12 @@ func TestPageOfEachEngine(t *testing.T) {
 			s := harness.Serve(t, "juba"+table.Type, c.config(table.Type))
 			m := pageModel{pageCase: c, LocalMachine: &harness.LocalMachine{Gateway: s.Addr}, path: "/v1/"}
 			m.teach(t)
+			state := func() string { return countersIn(s.Get(t, "/v1/get_status")) + s.Get(t, "/evaluation") }
+			before := state()
 			m.visit(t, m.open(t, browser), "One server")
+			if after := state(); after != before {
+				t.Errorf("looking and typing have changed the model from\n%s\nto\n%s", before, after)
+			}
 		})
 	}
 	t.Run("cluster", func(t *testing.T) { pagesOfCluster(t, browser) })
@@ -191,6 +197,7 @@ func pagesOfCluster(t *testing.T, browser context.Context) {
 	p := m.open(t, browser)
 	m.visit(t, p, "The model answers, but needs attention")
 	p.Says(t, ".tbl", "127.0.0.3:")
+	p.Says(t, ".risks", "last seen at 127.0.0.3")
 	poll.Until(t, "one cause is named for all models", func() bool {
 		text := p.Text(t, ".risks")
 		return strings.Count(text, "Waiting for the machine") == 1 && strings.Count(text, "parcels_of_the_") == len(models)
@@ -272,6 +279,9 @@ func (m pageModel) open(t *testing.T, browser context.Context) *harness.Tab {
 func (m pageModel) visit(t *testing.T, p *harness.Tab, headline string) {
 	for _, field := range m.typed {
 		p.Fill(t, field[0], field[1])
+		if field[0] != "#method" {
+			p.Press(t, kb.Enter) // which must not teach
+		}
 	}
 	harness.Evaluate[bool](t, p, "(document.querySelector('#method')?.form.requestSubmit(), true)")
 	m.expect(t, p, m.try)

@@ -79,6 +79,10 @@ func OpenTab(t testing.TB, browser context.Context, url, theme string, width, he
 		}
 	}()
 	t.Cleanup(func() {
+		if t.Failed() {
+			text, _ := chromedp.Run(ctx, chromedp.Evaluate[string]("document.body.innerText")) // the tab may be closed
+			t.Logf("the page says %.1000q", text)
+		}
 		closeTab()
 		<-read
 		if text := p.console(); text != "" {

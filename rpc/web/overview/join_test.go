@@ -262,3 +262,21 @@ func TestChoose(t *testing.T) {
 		t.Errorf("no clusters: %v, %v", got, err)
 	}
 }
+
+// After a promotion, the former servers still answer, but are no longer shown.
+func TestPromotion(t *testing.T) {
+	s := newState(here)
+	for i, step := range []struct{ cluster, server, want string }{
+		{"test", "a", "a up"},
+		{"test", "b", "a up, b up"}, // a has withdrawn
+		{"test@2", "c", "c up"},
+	} {
+		members := []activity.Process{{Addr: step.server, Kind: activity.Server, Cluster: activity.Cluster{Type: here.Type, Name: step.cluster}}}
+		s.followPromotion(members)
+		asked := s.questions(members)
+		answers := slices.Repeat([]answer{{report: started(1)}}, len(asked))
+		if got := states(s.update(1000+float64(i), members, asked, answers).Processes); got != step.want {
+			t.Errorf("with %s in %s: %s, want %s", step.server, step.cluster, got, step.want)
+		}
+	}
+}
