@@ -5,7 +5,7 @@
 import {changed} from './draw.js';
 import {identify, news, subjectOf} from './identity.js';
 import {allowRequests, Failure, readEvents, request} from './request.js';
-import {mayCallDeadServer, noHistory, path, server} from './server.js';
+import {isExcluded, mayCallDeadServer, noHistory, path, server} from './server.js';
 
 // All of these are milliseconds.
 const patience = 3000;     // without an event, until the process counts as lost
@@ -20,6 +20,7 @@ const keep = {samples: 180, rounds: 180, log: 2000};
 /** @type {Failure | null} */
 let failure = null; // of the latest check
 let heard = 0;      // when the latest event arrived
+let connected = 0;  // when the stream was last replaced
 /** @type {import('./identity.js').Identity | null} */
 let first = null;   // the model of which the user knows
 /** @type {import('./identity.js').Identity | null} */
@@ -27,7 +28,7 @@ let latest = null;
 
 const checking = {due: 0, pause: soon, started: 0, finished: 0, running: 0};
 const learning = {state: '', changed: 0, reported: 0, due: 0};
-let servers = '';
+let servers = ''; // what the latest event has said about the identity of each
 /** @type {AbortController | undefined} */
 let stream;
 
@@ -43,6 +44,12 @@ export function start() {
 // model's history can lag behind.
 export function suspect() {
   checking.pause = soon;
+  checking.due = Math.min(checking.due, Date.now());
+}
+
+// expectVersions asks for a check, because the model has learned. It may get a version for that some time later.
+export function expectVersions() {
+  checking.pause = Math.min(checking.pause, often);
   checking.due = Math.min(checking.due, Date.now());
 }
 
@@ -74,17 +81,16 @@ export async function check() {
 
 // show begins or ends the requests. Nothing runs while the page is hidden.
 function show() {
-  stream?.abort();
-  if (document.hidden) return;
   heard = Date.now();
   allowRequests();
-  listen();
-  check();
+  reconnect();
+  if (!document.hidden) check();
 }
 
 // listen reads the cluster's events, and connects again until it is aborted.
 async function listen() {
   const {signal} = stream = new AbortController();
+  connected = Date.now();
   while (!signal.aborted) {
     let isFirst = true;
     await readEvents(`cluster${location.search}`, signal, event => {
@@ -123,7 +129,8 @@ function tick() {
 
   const now = Date.now();
   if (now >= checking.due && !checking.running) check();
-  if (now - heard > reconnection && !failure && server.trouble) reconnect(now);
+  const isStuck = now - Math.max(heard, connected) > reconnection; // without an error, as after a change of the network
+  if (isStuck && !failure) reconnect();
 
   const unreported = learning.reported <= learning.changed + settle;
   if (unreported && now >= learning.due) {
@@ -134,17 +141,10 @@ function tick() {
   report();
 }
 
-let reconnected = 0;
-
-/**
- * reconnect replaces a stream that has become silent without an error, as after a change of the network.
- * @param {number} now
- */
-function reconnect(now) {
-  if (now - reconnected < reconnection) return;
-  reconnected = now;
-  stream.abort();
-  listen();
+// reconnect replaces the stream, and so gets a complete view again.
+function reconnect() {
+  stream?.abort();
+  if (!document.hidden) listen();
 }
 
 // report sets the trouble: the failure of the latest check, or the silence of the process.
@@ -159,31 +159,21 @@ function report() {
   changed();
 }
 
-// isExcluded reports whether the page may show nothing of its model.
-const isExcluded = () => failure?.kind === 'token' || failure?.kind === 'gone';
-
 // describe asks the process about itself and, if it has a model, asks that.
 async function describe() {
   const about = JSON.parse((await request(`./${location.search}`, {headers: {Accept: 'application/json'}})).text);
-  const isChosen = new URLSearchParams(location.search).has('name');
-  if (about.kind === 'gateway' && isChosen) throw unlisted(about);
+  server.about ??= about; // so that Cluster can show why the model does not answer
 
   const {cluster} = server;
   const hasModel = about.service && cluster?.type === about.service && (about.kind !== 'proxy' || cluster.name);
-  if (!hasModel) return {about};
-
-  try {
-    const [config, history] = await Promise.all([request(`.${path('get_config', about)}`, {method: 'POST'}), readHistory()]);
-    return {about, cluster, config: JSON.parse(config.text), history};
-  } catch (error) {
-    throw Object.assign(error, {about});
+  if (!hasModel) {
+    if (new URLSearchParams(location.search).get('name')) await readHistory(); // which fails if that model is gone
+    return {about};
   }
-}
 
-// unlisted returns the failure for a gateway that does not list the chosen model.
-function unlisted(about) {
-  const error = about.ready ? new Failure('gone', '') : new Failure('down', about.reason);
-  return Object.assign(error, {about: server.about ?? about});
+  const history = await readHistory();
+  const config = await request(`.${path('get_config', about)}`, {method: 'POST'});
+  return {about, cluster, config: JSON.parse(config.text), history};
 }
 
 /** @returns {Promise<import('./server.js').History>} */
@@ -196,7 +186,11 @@ async function readHistory() {
 // accept takes the result of a successful check.
 function accept({about, cluster, config, history}) {
   const wasAway = failure !== null;
-  if (wasAway) heard = Date.now(); // the stream needs a moment to return
+  if (wasAway) {
+    heard = Date.now(); // the stream needs a moment to return
+    servers = ''; // so that its first event causes another check
+    reconnect();
+  }
   failure = null;
   server.about = about;
   server.checks++;
@@ -207,7 +201,7 @@ function accept({about, cluster, config, history}) {
 
   const identity = identify(cluster, config, history);
   if (latest && subjectOf(identity) !== subjectOf(latest)) server.subject++;
-  if (wasAway || JSON.stringify(identity) !== JSON.stringify(latest)) outdateAnswers();
+  if (wasAway || !server.config || JSON.stringify(identity) !== JSON.stringify(latest)) outdateAnswers();
   first ??= identity;
   latest = identity;
   Object.assign(server, {config: JSON.parse(config), history, news: news(first, latest)});
@@ -224,7 +218,7 @@ function outdateAnswers() {
 function reject(error) {
   const kind = error.kind === 'refused' ? 'down' : error.kind ?? 'down';
   failure = new Failure(kind, error.message);
-  server.about = error.about ?? server.about;
+  report();
   if (kind === 'token') stream.abort();
 
   const hasData = server.cluster !== null;

@@ -4,7 +4,7 @@ import {h, changed} from './draw.js';
 import {server, askForText, changesModel, forSubject, mayCall, method} from './server.js';
 import {awaited} from './answer.js';
 import {Loader} from './loader.js';
-import {dataField, taughtResult, teach, teachButton, teachOutcome} from './teach.js';
+import {dataField, forgetRefusal, taughtResult, teach, teachButton, teachOutcome} from './teach.js';
 import {body} from './engines.js';
 import {program, json} from './code.js';
 import {literal} from './typed.js';
@@ -95,6 +95,7 @@ function submit(event) {
 
 function choose(name) {
   Object.assign(form(), {chosen: name, asked: '', problem: ''});
+  forgetRefusal();
   changed();
 }
 
@@ -103,6 +104,7 @@ function input(leaf, attributes) {
   const id = `in-${leaf.path}`, number = simple(leaf.type) && leaf.type !== 'string';
   const oninput = event => {
     form().given[leaf.path] = event.target.value;
+    forgetRefusal();
     changed();
   };
   const common = {id, value: typedIn(leaf), 'aria-describedby': `${id}-doc`, oninput, ...attributes};

@@ -5,6 +5,7 @@ import {isTemporary} from './request.js';
 import {server} from './server.js';
 
 export const typingPause = 150; // milliseconds after the last key
+const retryPause = 1000;        // milliseconds after a repeated failure
 
 /**
  * A result has a value or the message of a refusal. It has neither while the answer is awaited.
@@ -72,11 +73,11 @@ export class Loader {
     const {value, error} = await this.#load(question, signal).then(found => ({value: found}), thrown => ({error: thrown}));
     if (signal.aborted) return;
 
+    if (isTemporary(error)) setTimeout(suspect, this.#failed ? retryPause : 0);
     this.#running = null;
     this.#failed = isTemporary(error);
     this.#asked = JSON.stringify([edition, this.#failed && server.checks]);
     this.#result = error ? {problem: error.message} : {value};
-    if (this.#failed) suspect();
     changed();
   }
 }

@@ -1,7 +1,7 @@
 // Draws the frame of the page and the view that the address names.
 import {h, draw, onChange, changed} from './draw.js';
 import {start} from './follow.js';
-import {server, clusterName} from './server.js';
+import {server, clusterName, isExcluded} from './server.js';
 import {describeTrouble, notices, troubleView} from './situation.js';
 import {health} from './health.js';
 import * as tryIt from './try.js';
@@ -12,9 +12,6 @@ import * as cluster from './cluster.js';
 const views = {models: ['Models', models], try: ['Try', tryIt], model: ['Model', model], cluster: ['Cluster', cluster]};
 const frame = document.getElementById('frame'), view = document.getElementById('view');
 let slow = false, shown = '';
-
-// isExcluded reports whether the page has no model that it may show.
-const isExcluded = () => server.trouble?.kind === 'gone' || server.trouble?.kind === 'token';
 
 // offered are the views that this process has data for.
 function offered() {

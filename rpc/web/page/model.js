@@ -5,7 +5,7 @@ import {server, method, evaluation, statuses} from './server.js';
 import {baselines, coverage, earnings, popularity, recent, size} from './baselines.js';
 import {counts, labelCounts, sinceStart, statusCounts} from './counts.js';
 import {curve} from './curve.js';
-import {suspect} from './follow.js';
+import {expectVersions} from './follow.js';
 import {before, legend, ownVersions, reloads, rollback, shiftTime, sinceReload, versionAt} from './history.js';
 import {replacementText} from './identity.js';
 import {Loader} from './loader.js';
@@ -36,7 +36,7 @@ async function load(signal) {
   const facts = {method: server.config.method}, content = await contents()?.load(signal);
   if (!method('get_evaluation')) return {facts, content};
 
-  suspect(); // the model may have new versions
+  expectVersions();
   const [data, labels, status] = await Promise.all([evaluation(signal), labelCounts(signal), statuses(signal)]);
   return {data, content, facts: {...facts, ...labels, ...statusCounts(status), file: status[0] && measured(status[0])}};
 }

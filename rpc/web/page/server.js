@@ -30,6 +30,9 @@ export const server = {
   checks: 0,     // temporary failures, because the model has answered since
 };
 
+// isExcluded reports whether the page may show nothing of its model.
+export const isExcluded = () => server.trouble?.kind === 'gone' || server.trouble?.kind === 'token';
+
 /**
  * forSubject returns a function that returns the state of a view. That state is made again for another model.
  * @template T

@@ -40,6 +40,12 @@ export function taughtResult(intent) {
   return isPresent ? attempt.result : undefined;
 }
 
+// forgetRefusal removes the message of one, when the user begins to correct the data.
+export function forgetRefusal() {
+  const {attempt} = teaching();
+  if (attempt.state === 'refused') attempt.state = 'none';
+}
+
 /** @param {string} intent */
 function isSpent(intent) {
   const {attempt} = teaching();

@@ -11,7 +11,7 @@ import {dataFields} from './composer.js';
 import {resembling} from './labels.js';
 import {Loader, typingPause} from './loader.js';
 import {query} from './query.js';
-import {isTeaching, taughtResult, teach, teachButton, teachings, teachOutcome} from './teach.js';
+import {dataField, forgetRefusal, isTeaching, taughtResult, teach, teachButton, teachings, teachOutcome} from './teach.js';
 import {datumOf, filled, readTarget, targetRemark} from './typed.js';
 import {aboutUser} from './user.js';
 import * as form from './form.js';
@@ -31,7 +31,7 @@ const currentBox = forSubject(() => ({
   learned: null,    // what the model has said last
 }));
 
-let mixes = 0; // counts the times at which that was probably so
+let mixes = 0; // how often untilMix has passed after Teach
 
 const learnedLoader = new Loader((_, signal) => loadLearned(signal));
 const answerLoader = new Loader((fields, signal) => query(fields, currentBox().learned, signal), typingPause);
@@ -49,6 +49,7 @@ const intentOf = box => JSON.stringify([datumOf(box.fields), saidIn(box)]);
 
 function edited() {
   Object.assign(currentBox(), {isEdited: true, problem: '', doubt: null});
+  forgetRefusal();
   hideMore();
   changed();
 }
@@ -101,7 +102,7 @@ function teachBox(box, isConfirmed) {
 // numberOf returns the number that a text is in the model's notation.
 async function numberOf(text) {
   const reading = await readTarget(text);
-  if (reading.numbers.length !== 1) throw new Error(targetRemark(text, reading).replace(/\.$/, ''));
+  if (reading.numbers.length !== 1) throw new Error('the number is not clear');
   return reading.numbers[0];
 }
 
@@ -113,7 +114,7 @@ function afterMix() {
 
 // teachSet teaches a whole example, and shows something that is not part of it.
 function teachSet(box, set) {
-  teach(`set ${set.name}`, async send => {
+  teach(`${set.name} for model ${server.generation}`, async send => {
     const all = set.examples();
     const size = Math.ceil(all.length / 20); // a single call would leave no answers to evaluate
     for (let from = 0; from < all.length; from += size) {
@@ -150,7 +151,8 @@ function composer(box, remarks) {
     edited();
   };
   const saying = say ? [h('label', {for: 'said'}, say),
-    h('input', {id: 'said', list: 'labels', autocomplete: 'off', autocapitalize: 'off', placeholder: hint, value: box.said, oninput: said}),
+    h('input', {id: 'said', list: 'labels', autocomplete: 'off', autocapitalize: 'off', placeholder: hint, value: box.said,
+      oninput: said, onkeydown: dataField.onkeydown}),
     h('datalist', {id: 'labels'}, Object.keys(box.learned.labels ?? {}).map(value => h('option', {value})))]
     : h('span', {class: 'note'}, note);
   return h('form', {class: 'composer', onsubmit: submit}, dataFields(box.fields, edited, remarks),
