@@ -85,11 +85,26 @@ var counters = regexp.MustCompile(`"(update_count|\w+_waiting)":"\d+"`)
 // countersIn returns those of a status that show whether a call has left anything behind.
 func countersIn(status string) string { return strings.Join(counters.FindAllString(status, -1), " ") }
 
-func expectLabels(t *testing.T, s *harness.Server, want map[string]int) {
-	t.Helper()
-	var got map[string]int
-	if err := json.Unmarshal([]byte(s.Get(t, "/v1/get_labels")), &got); err != nil || !maps.Equal(got, want) {
-		t.Errorf("the labels are %v, want %v (%v)", got, want, err)
+// watchLabels returns a function that checks how many examples of each label a server has learned since.
+func watchLabels(t *testing.T, s *harness.Server) (expectNew func(want map[string]int)) {
+	read := func() (labels map[string]int) {
+		if err := json.Unmarshal([]byte(s.Get(t, "/v1/get_labels")), &labels); err != nil {
+			t.Fatal(err)
+		}
+		return labels
+	}
+
+	before := read()
+	return func(want map[string]int) {
+		t.Helper()
+		got := read()
+		for label := range got {
+			got[label] -= before[label]
+		}
+		maps.DeleteFunc(got, func(_ string, n int) bool { return n == 0 })
+		if !maps.Equal(got, want) {
+			t.Errorf("the model has learned %v, want %v", got, want)
+		}
 	}
 }
 
@@ -128,6 +143,7 @@ func typingChangesNothing(t *testing.T, s *harness.Server, p *harness.Tab) {
 }
 
 func doubleClickTeachesOnce(t *testing.T, s *harness.Server, p *harness.Tab) {
+	expectNew := watchLabels(t, s)
 	p.Fill(t, "textarea", "where is my parcel")
 	p.Fill(t, "#said", "shipping")
 	click(t, p, ".btn")
@@ -135,7 +151,7 @@ func doubleClickTeachesOnce(t *testing.T, s *harness.Server, p *harness.Tab) {
 	p.Says(t, "[aria-label=Data]", "Taught.")
 	click(t, p, ".btn")
 	p.Says(t, "[aria-label=Data]", "Taught.")
-	expectLabels(t, s, map[string]int{"billing": 3, "shipping": 3})
+	expectNew(map[string]int{"shipping": 1})
 
 	p.TabTo(t, ".outcome .link")
 	p.Press(t, kb.Enter)
@@ -145,24 +161,26 @@ func doubleClickTeachesOnce(t *testing.T, s *harness.Server, p *harness.Tab) {
 		t.Fatal(err)
 	}
 	p.Says(t, "[aria-label=Data]", "Taught.")
-	expectLabels(t, s, map[string]int{"billing": 3, "shipping": 4})
+	expectNew(map[string]int{"shipping": 2})
 }
 
 func similarLabelIsQuestioned(t *testing.T, s *harness.Server, p *harness.Tab) {
+	expectNew := watchLabels(t, s)
 	p.Fill(t, "textarea", "charged twice")
 	p.Fill(t, "#said", "Billing")
 	p.Press(t, kb.Enter)
 	p.Says(t, ".problem", "Did you mean “billing”?")
-	expectLabels(t, s, map[string]int{"billing": 3, "shipping": 4})
+	expectNew(nil)
 
 	p.TabTo(t, ".choices button")
 	p.Press(t, kb.Enter)
 	p.Says(t, "[aria-label=Data]", "Taught.")
-	expectLabels(t, s, map[string]int{"billing": 4, "shipping": 4})
+	expectNew(map[string]int{"billing": 1})
 }
 
 // The browser itself repeats a request whose connection, which it has used before, is closed without an answer.
 func lostAnswerIsReported(t *testing.T, s *harness.Server, p *harness.Tab, network *relay) {
+	expectNew := watchLabels(t, s)
 	p.Tolerate("/v1/train")
 	network.loseAnswers("train")
 	p.Fill(t, "textarea", "no receipt")
@@ -173,7 +191,7 @@ func lostAnswerIsReported(t *testing.T, s *harness.Server, p *harness.Tab, netwo
 	network.handle("train", nil)
 	click(t, p, ".btn")
 	p.Says(t, ".outcome.iswarm", "Teach it again")
-	expectLabels(t, s, map[string]int{"billing": 5, "shipping": 4})
+	expectNew(map[string]int{"billing": 1})
 }
 
 func numberHasTheModelsNotation(t *testing.T, s *harness.Server, p *harness.Tab) {
@@ -183,7 +201,8 @@ func numberHasTheModelsNotation(t *testing.T, s *harness.Server, p *harness.Tab)
 
 	p.Fill(t, "#said", "a lot")
 	p.Press(t, kb.Enter)
-	p.Says(t, ".outcome.isbad", "Nothing was taught. The model cannot read “a lot” as a number. Write it like 1.234,5.")
+	p.Says(t, ".outcome.isbad", "Nothing was taught.")
+	p.Says(t, ".reading", "The model cannot read “a lot” as a number. Write it like 1.234,5.")
 
 	for _, typed := range [][2]string{{"1.250", "1250"}, {"650,5", "650.5"}} {
 		p.Fill(t, "#said", typed[0])

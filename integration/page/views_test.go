@@ -56,7 +56,7 @@ var pageCases = map[string]pageCase{
 		update: func(i int) (string, string) {
 			return "train", fmt.Sprintf(`["%s%v", %s]`, longName, i*7%pageUpdates > 15, parcel(i))
 		},
-		try:   []pageFact{{"predict", heavyParcel, "`Looks like ${r.label}`"}},
+		try:   []pageFact{{"classify", "[" + heavyParcel + "]", "`Looks like ${r[0].sort((a, b) => b.score - a.score)[0].label}`"}},
 		model: []pageFact{testedCount, {"get_labels", "", "`Examples learned ${Object.values(r).reduce((a, b) => a + b)} Labels 2`"}},
 	},
 	"regression": {
