@@ -3,6 +3,7 @@ package regression
 import (
 	"cmp"
 
+	"github.com/jubatus/jubatus-go/internal/wire/typed"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/calibration"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/prequential"
@@ -19,10 +20,14 @@ func (e *stackedEngine) remember(target float64, x prequential.Estimate) {
 	}
 }
 
+func (e *stackedEngine) outgrown(row *rows.Row) bool {
+	return calibration.OutgrownBy(row.Batch, e.model.Examples())
+}
+
 // withRange gives a sample of the estimates their ranges, for the evaluation (shared lock).
 func (e *stackedEngine) withRange(x prequential.Estimate) prequential.Estimate {
 	if e.quality != nil && !x.None {
-		x.Range = e.errors.SampledRange(x.Value)
+		x.Range = e.errors.SampledRange(x.Value, e.now)
 	}
 	return x
 }
@@ -44,7 +49,7 @@ func (e *stackedEngine) estimateQuantiles(call *engine.Call) error {
 	})(call)
 }
 
-// Test implements evaluation.Tester.
-func (e *stackedEngine) Test(pairs []calibration.Pair) calibration.Coverage {
+// Test implements typed.Tester.
+func (e *stackedEngine) Test(pairs []typed.Pair) typed.Coverage {
 	return e.errors.Test(pairs)
 }

@@ -3,6 +3,7 @@ package regression
 import (
 	"cmp"
 	"math"
+	"time"
 
 	"github.com/jubatus/jubatus-go/internal/wire/typed"
 	"github.com/jubatus/jubatus-go/learner/config"
@@ -26,6 +27,7 @@ type stackedEngine struct {
 	mixables          []engine.Mixable
 	quality           *prequential.Values // nil if evaluation is off
 	errors            calibration.Errors  // stays as it is if evaluation is off
+	now               func() time.Time
 	handlers          rows.Handlers[float64, stacked.Scratch]
 	trainer           rows.Trainer[float64, stacked.Scratch]
 }
@@ -36,7 +38,7 @@ func newStacked(cfg *config.Value, evaluate bool, store *waiting.Store, env engi
 		return nil, err
 	}
 	options.Regression = true
-	e := &stackedEngine{model: stacked.New(options)}
+	e := &stackedEngine{model: stacked.New(options), now: env.Now}
 	e.Parts, e.Record = (engine.Parts{e.model}), &e.errors
 	e.mixables = append(e.model.Mixables(), &e.errors)
 	if evaluate {
@@ -84,7 +86,9 @@ func (e *stackedEngine) train(target float64, row *rows.Row, s *stacked.Scratch,
 		if e.quality.Add(target, x) {
 			e.keepMistake(target, x.Value, row)
 		}
-		e.remember(target, x)
+	}
+	if !batched || e.outgrown(row) {
+		e.remember(target, e.answer(s))
 	}
 	e.model.LearnValue(row, s, target)
 	return nil
@@ -117,7 +121,7 @@ func (e *stackedEngine) preview(b *prequential.Batch, target float64, row *rows.
 	if e.quality.Hold(b, target, x) {
 		e.keepMistake(target, x.Value, row)
 	}
-	if !x.None {
+	if !e.outgrown(row) {
 		b.Notes = calibration.Pair{Estimate: x.Value, Target: target}.Append(b.Notes)
 	}
 }

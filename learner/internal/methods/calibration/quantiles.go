@@ -4,14 +4,17 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"sync/atomic"
+	"time"
 
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
+	"github.com/jubatus/jubatus-go/internal/wire/typed"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
 const (
-	// neighbors is the number of pairs with similar estimates whose errors give the quantiles of an estimate.
-	neighbors = 200
+	// The quantiles of an estimate come from the errors of the fifth of the pairs with the nearest estimates, within these limits.
+	fewestNeighbors, neighbors = 60, 200
 	// fewestPairs puts two errors on each side of the 90 % range.
 	fewestPairs = 40
 	// maxLevels bounds the result for each datum.
@@ -59,7 +62,7 @@ func (e *Errors) Check() error {
 	if len(e.pairs) >= fewestPairs {
 		return nil
 	}
-	return fmt.Errorf("%w: it has %d, and needs %d. Each example that it learns adds one, except in its first call",
+	return fmt.Errorf("%w: it has %d, and needs %d. Each example that it learns adds one",
 		outcome.TooFewErrors, len(e.pairs), fewestPairs)
 }
 
@@ -83,7 +86,7 @@ type spread struct {
 
 func (e *Errors) spread(estimate float64, memory []float64) spread {
 	x := e.sorted()
-	n := min(neighbors, len(x.pairs))
+	n := min(max(len(x.pairs)/5, fewestNeighbors), neighbors, len(x.pairs))
 
 	// Of many pairs with the same estimate, this takes the latest.
 	below, upTo := x.below(estimate), x.upTo(estimate)
@@ -132,26 +135,44 @@ func (e *Errors) Range(estimate float64) Range {
 	return Range{s.quantile(0.05), s.quantile(0.95), true}
 }
 
-// SampledRange is Range for the evaluation. A range costs more than an estimate, so after the first calls, most get none.
-func (e *Errors) SampledRange(estimate float64) Range {
+// sample limits the ranges for the evaluation, because a range costs more than an estimate. It is safe for concurrent use.
+type sample struct {
+	asked   atomic.Uint64
+	granted atomic.Uint64 // the count of asked up to which the latest second allows ranges
+	second  atomic.Int64
+}
+
+// allows reports whether an estimate gets its range. All do, unless they arrive in bulk.
+func (s *sample) allows(now func() time.Time) bool {
 	const (
-		firstCalls  = 5000
-		sampleBits  = 5                  // for one call in 32
-		goldenRatio = 0x9e3779b97f4a7c15 // its multiples follow no period of the data
+		first      = 5000
+		perSecond  = 256
+		clockEvery = 16 // calls
 	)
-	n := e.asked.Add(1)
-	if n > firstCalls && n*goldenRatio>>(64-sampleBits) != 0 {
+	n := s.asked.Add(1)
+	if n <= max(first, s.granted.Load()) {
+		return true
+	}
+	if n%clockEvery != 0 {
+		return false
+	}
+	if second := now().Unix(); s.second.Swap(second) != second {
+		s.granted.Store(n + perSecond)
+	}
+	return false
+}
+
+// SampledRange is Range for the evaluation. Under heavy load, most estimates get none.
+func (e *Errors) SampledRange(estimate float64, now func() time.Time) Range {
+	if !e.sample.allows(now) {
 		return Range{}
 	}
 	return e.Range(estimate)
 }
 
-// Coverage says how often the 90 % range was right.
-type Coverage struct{ Ranges, Right int }
-
 // Test adds the pairs of a test, and checks each against the range that it had before. If they are enough, they replace the
 // others: rows that are learned in random order have smaller errors than later rows do.
-func (e *Errors) Test(pairs []Pair) (c Coverage) {
+func (e *Errors) Test(pairs []typed.Pair) (c typed.Coverage) {
 	if len(pairs) >= neighbors {
 		e.Clear()
 	}
@@ -162,7 +183,7 @@ func (e *Errors) Test(pairs []Pair) (c Coverage) {
 				c.Right++
 			}
 		}
-		e.Add(p)
+		e.Add(Pair(p))
 	}
 	return c
 }

@@ -46,6 +46,8 @@ type column struct {
 	tally           // includes what the node has learned since the last MIX
 	extent
 	features [numericFeatures]uint32 // caches the features of its numbers; 0 if one has not been looked up
+	past     bool                    // whether its numbers describe the past of ids, and so are from no datum
+	counting bool                    // whether they are counts in such a past
 	reported bool                    // whether the log says that values are dropped
 
 	common, sent tally // the tally as of the last MIX, and as of the last diff
@@ -78,6 +80,7 @@ type catalog struct {
 	numbers  map[string]int32 // the index of each key
 	numeric  []deep.Column    // the shapes of the columns with numbers
 	frequent *shared.Table[columns.Frequent]
+	hidden   *deep.Inputs // the network's inputs from hidden dates; see listHidden
 
 	// stamp is unique among all catalogs, and changes with each eviction. Cached indexes of columns and features are valid
 	// only with the stamp that they were found with.
@@ -128,7 +131,7 @@ func (t *catalog) enter(key string) int32 {
 	i, ok := t.numbers[key]
 	if !ok {
 		i = int32(len(t.columns))
-		t.columns = append(t.columns, column{extent: noExtent, numeric: -1, frequent: -1})
+		t.columns = append(t.columns, column{extent: noExtent, numeric: -1, frequent: -1, past: isPast(key), counting: isCount(key)})
 		t.keys = append(t.keys, key)
 		t.numbers[key] = i
 	}
@@ -214,6 +217,12 @@ func (c *column) addNumber(n *rows.Number) {
 // Replacing a counter for nearly every value would cost more than learning from it.
 const crowded, crowdedSample = 100, 16
 
+// isCrowded reports whether the column of a key has had many different values.
+func (t *catalog) isCrowded(key *rows.Key) bool {
+	c := t.find(key)
+	return c != nil && c.tally[crowdedAt] > crowded
+}
+
 // addFrequent counts a category, or a member of a set. sampled reports whether crowded columns count the row.
 func (t *catalog) addFrequent(c *column, key *rows.Key, value []byte, sampled bool) {
 	weight := uint64(1)
@@ -296,7 +305,7 @@ func retime(n *rows.Number) {
 
 // appendList appends the answer of get_columns: the declared and the recorded columns in the order of their keys.
 func (t *catalog) appendList(b []byte, declarations rows.Declarations) []byte {
-	keys := slices.AppendSeq(slices.Clone(t.keys), maps.Keys(declarations))
+	keys := slices.AppendSeq(slices.DeleteFunc(slices.Clone(t.keys), isPast), maps.Keys(declarations))
 	slices.Sort(keys)
 	keys = slices.Compact(keys)
 
@@ -341,7 +350,7 @@ func (m *Model) AppendMedians(b []byte) []byte {
 	var d datum.Datum
 	t := &m.catalog
 	for _, key := range slices.Sorted(slices.Values(t.keys)) {
-		if c := &t.columns[t.numbers[key]]; c.numeric >= 0 && c.kind() == cell.Number {
+		if c := &t.columns[t.numbers[key]]; c.numeric >= 0 && c.kind() == cell.Number && !c.past {
 			if median, ok := t.numeric[c.numeric].Median(); ok {
 				d.AddNum(key, median)
 			}

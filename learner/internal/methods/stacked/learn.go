@@ -14,6 +14,7 @@ import (
 // example is a row while it is learned.
 type example struct {
 	*rows.Row
+	kept      []byte     // the datum, followed by its past
 	truth     deep.Truth // with the weight as a multiple of the usual one
 	feedback  shape.Feedback
 	surprise  float64 // the loss of the ablest expert, or -1 if it had no answer
@@ -24,6 +25,7 @@ type example struct {
 	repeated  bool    // whether it belongs to a further pass over the same rows
 
 	// These follow from how it has arrived.
+	class int // the number of its label, or of the range of its target
 	order burst.Order
 	// inRun is set in a long run of one label. That cannot show a contradiction, because its rows may be selected mistakes.
 	inRun bool
@@ -36,9 +38,14 @@ type example struct {
 }
 
 // example counts a row, whose label or target has a hash.
-func (m *Model) example(row *rows.Row, truth uint64) example {
+func (m *Model) example(row *rows.Row, s *Scratch, truth uint64) example {
 	print := layers.Scramble(row.Print)
 	x := example{Row: row, truth: deep.Truth{Weight: 1}, surprise: -1}
+	x.kept = row.Encoded
+	if row.Extended {
+		m.rehearsal.kept = s.past.append(append(m.rehearsal.kept[:0], row.Encoded...))
+		x.kept = m.rehearsal.kept
+	}
 	x.duplicate, x.repeated = m.repeats.add(print, layers.Scramble(truth))
 	x.random = layers.Scramble(print + uint64(m.rows()))
 	x.priority = shape.Priority(m.rows(), x.random)
@@ -57,7 +64,7 @@ func (m *Model) example(row *rows.Row, truth uint64) example {
 // LearnLabel learns the label of the row that Begin has answered last with the scratch.
 func (m *Model) LearnLabel(row *rows.Row, s *Scratch, label []byte) {
 	m.dismissNetwork(s)
-	x := m.example(row, rows.Hash(0, label))
+	x := m.example(row, s, rows.Hash(0, label))
 	right := m.Find(label)
 	current := right >= 0 && len(s.Scores) == m.Labels() // whether the answer has the model's labels
 	if right < 0 {
@@ -147,7 +154,7 @@ func brier(p []float64, right int) float64 {
 // LearnValue is like LearnLabel for a regression.
 func (m *Model) LearnValue(row *rows.Row, s *Scratch, y float64) {
 	m.dismissNetwork(s)
-	x := m.example(row, math.Float64bits(y))
+	x := m.example(row, s, math.Float64bits(y))
 	t := &m.target
 	x.truth.Target = y
 	rank, bin := 0.0, 0
@@ -218,6 +225,7 @@ func (m *Model) finish(x *example, s *Scratch) {
 		}
 		m.keep(x, s)
 	}
+	m.recordPast(x, &s.past)
 
 	// Rehearsals keep the earlier rows right, and slow down the learning of the new ones. During the warm-up, the reservoir
 	// may have little else than the burst itself.
@@ -244,7 +252,7 @@ func (m *Model) keep(x *example, s *Scratch) {
 		return
 	}
 
-	m.reservoir.offer(x.Encoded, x.truth, layers.Scramble(x.random))
+	m.reservoir.offer(x.kept, x.truth, layers.Scramble(x.random))
 	skips := s.duty == resting && !x.inLesson // a new label has too few rows to leave any out
 	if m.handles(s) && !skips {
 		s.context = m.context()

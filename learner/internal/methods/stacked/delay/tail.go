@@ -1,0 +1,68 @@
+package delay
+
+// tail is the examples that are later than all of the most frequent group. If the labels have really changed, there are as many
+// examples in an hour as before. If the frequent label only has yet to arrive, there are far fewer.
+type tail struct {
+	major       float64 // the most frequent group
+	rows        float64
+	first, last float64 // their earliest and latest time
+	since       float64 // the number of all examples from the tail's first one on
+	verdicts    float64 // how often it has been found thin
+}
+
+// followTail adds an example that has been counted.
+func (d *Detector) followTail(group int, time float64) {
+	t := &d.tail
+	major := int(t.major)
+	overtaken := d.counts[group] > d.counts[major]
+	caughtUp := group == major && time >= t.first
+	if overtaken || caughtUp {
+		*t = tail{major: float64(group)}
+		return
+	}
+
+	if time > d.latest[major] {
+		if t.rows == 0 {
+			t.first, t.last = time, time
+		}
+		t.rows++
+		t.first, t.last = min(t.first, time), max(t.last, time)
+	}
+	if t.rows > 0 {
+		t.since++
+	}
+}
+
+// judgeTail compares the tail's examples with those that its time would usually have.
+func (d *Detector) judgeTail() Verdict {
+	const (
+		enough     = 16 // examples
+		thin, full = 1.0 / 3, 2.0 / 3
+	)
+	t := &d.tail
+	major := int(t.major)
+	usualSpan := d.latest[major] - d.earliest
+	if t.rows < enough || usualSpan <= 0 {
+		return Open
+	}
+
+	// If other examples arrive in between, the order is random, and the tail is a part of only those since its first one.
+	compared, unbroken := t.since, t.since == t.rows
+	if unbroken {
+		compared = d.rows
+	}
+	usual := (compared - t.rows) * (t.last - t.first) / usualSpan
+	if t.rows < thin*usual && 2*d.counts[major] > d.rows {
+		t.verdicts++
+		d.suspect.gap = t.last - d.latest[major]
+		d.slowest = d.suspect.gap + 1
+		return Unequal
+	}
+
+	// The first examples of a shuffled file look thin, too, until the others have come.
+	if t.verdicts > 0 && unbroken && t.rows > full*usual {
+		t.verdicts = 0
+		return Equal
+	}
+	return Open
+}
