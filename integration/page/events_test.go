@@ -50,11 +50,27 @@ func TestPageFollowsItsServer(t *testing.T) {
 	p.Says(t, ".notice", "another configuration, with the method AROW")
 	expectNoText(t, p, "does not answer")
 
+	teachingAnotherModelIsRefused(t, p, network)
+
 	network.leadTo(servePrices(t).Addr)
 	s.Stop(t)
 	p.Says(t, ".notice", "Another model answers here now: of the type regression.")
 	p.Says(t, ".answer h1", "About")
 	p.Says(t, ".say", "It was")
+}
+
+// teachingAnotherModelIsRefused presses Teach before the page can notice that another classifier answers.
+func teachingAnotherModelIsRefused(t *testing.T, p *harness.Tab, network *relay) {
+	other := serveTickets(t, starterConfig)
+	expectNew := watchLabels(t, other)
+	p.Fill(t, "#said", "billing")
+
+	release := network.delay("get_config")
+	network.leadTo(other.Addr)
+	click(t, p, ".btn")
+	release()
+	p.Says(t, ".outcome.isbad", "Nothing was taught. The model has just changed.")
+	expectNew(nil)
 }
 
 func expectNoText(t *testing.T, p *harness.Tab, text string) {

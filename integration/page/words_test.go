@@ -82,7 +82,7 @@ func TestPageSentences(t *testing.T) {
 
 		{"why", "reasonsOf", `return JSON.stringify(reasonsOf(Object.entries({'area@num': 2, 'area@rank': 3, 'zone$a': -3, 'zone@network': -1, constant: 9,
 			'card@history$count_3h@num': 1, 'card@history$count_2d@rank': 2, 'card@history$rate_30d:fraud@num': 1}).map(([key, value]) => ({key, value}))).map(Object.values))`,
-			`[["area",5],["zone: a",-4],["history of card: count",3],["history of card: rate of fraud",1]]`},
+			`[["area",5],["zone: a",-4],["examples of this card",3],["share of fraud for this card",1]]`},
 		{"why", "spread", `return JSON.stringify([...spread('I see it. Is it ice?', 'text', [
 			{key: 'text$it.@space#bin/bin', value: 1}, {key: 'text$I@space#bin/bin', value: 2}, {key: 'other$see@space#bin/bin', value: 3}])])`, `[["it",1],["I",2]]`},
 		{"why", "feature", `return JSON.stringify(['a$b', 'a$x@y.z@str#bin/idf', 'a$x@y.z', 'n@str$1', 'n@num'].map(feature))`,

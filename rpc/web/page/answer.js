@@ -2,7 +2,8 @@
 import {h, changed} from './draw.js';
 import {reasonLines, threshold} from './anomalies.js';
 import {bars, number, title} from './bars.js';
-import {estimate} from './estimate.js';
+import {targetName} from './columns.js';
+import {reasonList} from './reasons.js';
 import {server} from './server.js';
 import {plural, probabilityText, upper} from './words.js';
 
@@ -17,7 +18,7 @@ const best = list => list.reduce((a, b) => (b.score > a.score ? b : a), {score: 
 const known = list => list.some(l => l.score !== 0);
 
 // labels shows the scores of labels. A lesson has those from just before teaching.
-function labels({result: [list], unknown, probability}, {lesson, pick}) {
+function labels({result: [list], unknown, probability, explanation, words}, {lesson, pick}) {
   const taught = lesson?.said, proxy = server.about.kind === 'proxy';
   const old = lesson?.before?.[0], scores = new Map(old?.map(l => [l.label, l.score]));
   const sorted = [...list].sort((a, b) => b.score - a.score), top = sorted[0];
@@ -35,8 +36,21 @@ function labels({result: [list], unknown, probability}, {lesson, pick}) {
   const shown = all ? sorted : sorted.filter((l, i) => i < 4 || taught !== undefined && (l.label === led || l.label === taught));
   const rows = shown.map((l, i) => ({name: l.label, value: l.score, was: scores.get(l.label), first: i === 0, apart: !all && i > 3}));
   const moved = rows.some(r => r.was !== undefined && Math.abs(r.value - r.was) >= 0.005);
+  const why = words.size === 0 && explanation?.find(one => one.label === top.label); // otherwise, the text has underlines
   return [title('Looks like', top.label, text), bars(rows, {pick, showMore, more: sorted.length - shown.length}),
-    h('p', {class: 'dim key', hidden: !moved}, h('i', {class: 'waskey'}), 'where the score was before')];
+    h('p', {class: 'dim key', hidden: !moved}, h('i', {class: 'waskey'}), 'where the score was before'),
+    why && reasonList(why, 'the best score')];
+}
+
+// estimate shows the answer of a regression: its target, its range and its reasons.
+function estimate({result: [value], range, explanation}, {lesson}) {
+  const target = targetName();
+  const sentences = [
+    target && `This is the estimate of ${target}.`,
+    range && `In nine of ten cases, it is between ${number(range[0])} and ${number(range[1])}.`,
+    lesson?.before && `Before you taught it, it said ${number(lesson.before[0])}.`,
+  ];
+  return [title('About', number(value), sentences.filter(Boolean).join(' ')), explanation && reasonList(explanation, 'the estimate')];
 }
 
 // outlier shows a score on the scale of its method. After Teach, that is the score with which the row was learned.

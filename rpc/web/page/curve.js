@@ -57,8 +57,9 @@ export function curve(data, {value, write, top, guess, unit, versions, named, ch
   const other = beside(smooth(challenger ? answered(challenger) : [], value), last[0]), kept = place(versions, points, named);
   const high = top || round(Math.max(...[...points, ...other].map(p => p[1])) || 1);
   const x = n => 1000 * n / last[0], y = v => 100 * (1 - Math.max(0, Math.min(high, v)) / high);
-  const at = (v, text, isLeftward) => h('span', {style: {right: isLeftward ? '56px' : '0', top: `calc(${y(v)}% - 20px)`}}, text);
-  const isCrowded = v => [high, high / 2].some(line => Math.abs(y(v) - y(line)) < 12); // the label of that line is at the right
+  const at = (v, text, offset = -20) => h('span', {style: {right: 0, top: `calc(${y(v)}% + ${offset}px)`}}, text);
+  const isCrowded = v => [high, high / 2].some(line => y(v) >= y(line) && y(v) - y(line) < 12); // by the label of that line
+  const hidesMiddle = y(guess) < 50 && y(guess) > 38;
   const path = list => list.map((p, i) => `${i ? 'L' : 'M'}${x(p[0]).toFixed(1)} ${y(p[1]).toFixed(2)}`).join('');
   const lines = marked => points.filter(marked).map(p => `M${x(p[0]).toFixed(1)} 0V100`).join('');
   const reloaded = reloads.map(r => points.findLast(p => p[3] <= r.at));
@@ -73,8 +74,8 @@ export function curve(data, {value, write, top, guess, unit, versions, named, ch
       h('path', {class: 'stem', d: labeled.map(v => `${spot(v)}V-11`).join('')}),
       h('path', {class: 'curve', d: path(points)}), h('path', {class: 'challenger', d: path(other)}),
       h('path', {class: 'end', d: `M1000 ${y(last[1])}h0`}), h('path', {class: 'kept', d: kept.map(v => `${spot(v)}h0`).join('')})),
-    at(high, write(high)), at(high / 2, write(high / 2)),
-    guess ? at(guess, `always the most frequent label: ${percent(guess)}`, isCrowded(guess)) : null,
+    at(high, write(high)), !hidesMiddle && at(high / 2, write(high / 2)),
+    guess ? at(guess, `always the most frequent label: ${percent(guess)}`, isCrowded(guess) ? 4 : -20) : null,
     marks.map((v, i) => h('span', {class: i % 2 ? 'odd' : '', style: {left: `${x(v) / 10}%`, top: 'calc(100% + 8px)'}}, v ? whole(v) : `0 ${unit}`)),
     labeled.map(v => h('span', {class: v.version === named?.version ? 'version named' : 'version', style: {left: `${v.left}px`}}, v.label)));
 }

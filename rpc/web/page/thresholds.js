@@ -55,7 +55,7 @@ function table(label, all, averagePrecision) {
 
   const guess = `Guessing would have a precision of ${percent(all[0].precision)}, which is its share of the recent examples.`;
   const heading = (name, meaning) => h('th', {scope: 'col'}, name, h('small', null, meaning));
-  const row = t => h('tr', null, [short(t.probability), percent(t.share), percent(t.precision), percent(t.recall)].map(text => h('td', null, text)));
+  const row = t => h('tr', null, [t.probability > 0.99 ? String(Number(t.probability.toFixed(6))) : short(t.probability), percent(t.share), percent(t.precision), percent(t.recall)].map(text => h('td', null, text)));
   return [
     h('p', {class: 'read'}, h('span', null,
       averagePrecision !== undefined && ['The average precision for ', h('b', null, label), ' is ', h('b', null, percent(averagePrecision)), '. '], guess)),

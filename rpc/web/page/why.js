@@ -23,11 +23,19 @@ export function feature(name) {
 // The parts of an answer that belong to no column.
 const general = ['constant', 'prior', 'trend', 'network'];
 
+// The names of the numbers that describe the history of an id, given its column and a label or another column.
+const histories = {
+  count: id => `examples of this ${id}`,
+  rate: (id, label) => `share of ${label} for this ${id}`,
+  mean: id => `mean target of this ${id}`,
+  ratio: (id, column) => `${column}, compared with the usual one of this ${id}`,
+};
+
 // originOf returns the column that a feature comes from, and its word or category, if it has one. A number from the
 // history of an id counts as a column, whatever period it covers.
 function originOf(key) {
   const [, id, measure, of] = key.match(/^(.*?)@history\$([a-z]+)\w*(?::(.*?))?(?:@[a-z]+)?$/s) ?? [];
-  if (measure) return {column: `history of ${id}: ${measure}${of ? ` of ${of}` : ''}`};
+  if (Object.hasOwn(histories, measure)) return {column: histories[measure](id, of)};
 
   const word = feature(key);
   return word ? {column: word.key, word: word.value} : {column: key.replace(/@[^@]*$/, '')};
