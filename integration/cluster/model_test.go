@@ -157,7 +157,7 @@ func useBehindNginx(t *testing.T, s *harness.LocalMachine) {
 	if err := chromedp.Do(p.Context, chromedp.Navigate(link)); err != nil {
 		t.Fatal(err)
 	}
-	p.Says(t, "pre", "curl "+front.Gateway+"/jubatus/v1/classifier/mail/")
+	p.Says(t, "pre", `curl -H "Authorization: Bearer $JUBATUS_TOKEN" `+front.Gateway+"/jubatus/v1/classifier/mail/")
 	p.TabTo(t, "textarea")
 	p.Press(t, "cheap pills")
 	p.Says(t, "h1", "Looks like spam")

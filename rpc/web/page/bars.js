@@ -2,13 +2,22 @@
 import {h} from './draw.js';
 import {decimalsFor, score, short} from './words.js';
 
+/**
+ * @param {string} grey the beginning of the headline
+ * @param {string} strong its rest
+ * @param {string} [text]
+ */
 export const title = (grey, strong, text) => [
   h('h1', {'aria-live': 'polite'}, grey && h('span', null, `${grey} `), strong), h('p', {class: 'sub'}, text || null)];
 
+/** @param {number | string} x JSON has infinite numbers as texts */
 export const number = x => (Number.isFinite(Number(x)) ? short(Number(x)) : 'infinite');
 
-// bars are rows with a name, a bar from zero, and a number. A black line marks
-// where a value was before.
+/**
+ * bars are rows with a name, a bar from zero, and a number. A black line marks where a value was before.
+ * @param {{name: string, value: number, was?: number, first?: boolean, apart?: boolean, note?: string}[]} rows
+ * @param {{pick?: (name: string) => void, digits?: number, mark?: number, more?: number, showMore?: () => void}} options
+ */
 export function bars(rows, {pick, digits: least = 2, mark, more = 0, showMore} = {}) {
   const digits = decimalsFor(rows.map(r => r.value), least);
   const values = rows.flatMap(r => [r.value, r.was ?? 0]).concat(0, mark ?? 0);

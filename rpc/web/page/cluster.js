@@ -66,8 +66,9 @@ export function participants(round, servers) {
 }
 
 function sentence(r, servers) {
+  const took = r.took < 1 ? milliseconds(r.took) : `${r.took.toFixed(1)} s`;
   const examples = r.examples ? ` from ${plural(r.examples, 'example')}` : '';
-  return h('span', null, h('b', null, `MIX ${whole(r.version)}`), ` at ${clock(r.at)} shared what ${participants(r, servers)} had learned${examples}. It took ${r.took.toFixed(1)}\u00a0s and ${size(r.bytes).replace(' ', '\u00a0')}.`);
+  return h('span', null, h('b', null, `MIX ${whole(r.version)}`), ` at ${clock(r.at)} shared what ${participants(r, servers)} had learned${examples}. It took ${took.replace(' ', '\u00a0')} and ${size(r.bytes).replace(' ', '\u00a0')}.`);
 }
 
 const host = addr => addr.replace(/:\d+$/, '');

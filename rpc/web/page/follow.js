@@ -7,13 +7,18 @@ import {identify, news, subjectOf} from './identity.js';
 import {allowRequests, Failure, readEvents, request} from './request.js';
 import {isExcluded, mayCallDeadServer, noHistory, path, server} from './server.js';
 
+/**
+ * @typedef {{type: string, name: string, processes: any[], rounds: any[], log: any[]}} View an event of GET /cluster
+ * @typedef {{about: any, cluster?: View, config?: string, history?: import('./server.js').History}} Description
+ */
+
 // All of these are milliseconds.
-const patience = 3000;     // without an event, until the process counts as lost
+const patience = 3000;      // without an event, until the process counts as lost
 const reconnection = 10000; // without an event, until the stream is replaced
-const soon = 1000;         // between attempts, and until the check after a change
-const rarest = 60000;      // between checks while nothing happens
-const often = 5000;        // between two reports of activity, at least
-const settle = 2000;       // until the model's figures have all that it has learned
+const soon = 1000;          // between attempts, and until the check after a change
+const rarest = 60000;       // between checks while nothing happens
+const often = 5000;         // between two reports of activity, at least
+const settle = 2000;        // until the model's figures have all that it has learned
 
 const keep = {samples: 180, rounds: 180, log: 2000};
 
@@ -104,7 +109,10 @@ async function listen() {
   }
 }
 
-// receive takes the present state of the cluster.
+/**
+ * receive takes the present state of the cluster.
+ * @param {View} cluster
+ */
 function receive(cluster) {
   if (isExcluded()) return;
   heard = Date.now();
@@ -159,7 +167,10 @@ function report() {
   changed();
 }
 
-// describe asks the process about itself and, if it has a model, asks that.
+/**
+ * describe asks the process about itself and, if it has a model, asks that.
+ * @returns {Promise<Description>}
+ */
 async function describe() {
   const about = JSON.parse((await request(`./${location.search}`, {headers: {Accept: 'application/json'}})).text);
   server.about ??= about; // so that Cluster can show why the model does not answer
@@ -183,7 +194,10 @@ async function readHistory() {
   return {versions: versions.map(dated), replacements: replacements.map(dated), challenger};
 }
 
-// accept takes the result of a successful check.
+/**
+ * accept takes the result of a successful check.
+ * @param {Description} description
+ */
 function accept({about, cluster, config, history}) {
   const wasAway = failure !== null;
   if (wasAway) {
@@ -214,7 +228,10 @@ function outdateAnswers() {
   Object.assign(learning, {changed: now, due: now + settle});
 }
 
-// reject takes the error of a check.
+/**
+ * reject takes the error of a check.
+ * @param {Failure} error
+ */
 function reject(error) {
   const kind = error.kind === 'refused' ? 'down' : error.kind ?? 'down';
   failure = new Failure(kind, error.message);
@@ -228,7 +245,12 @@ function reject(error) {
   }
 }
 
-// merge adds the new samples, rounds and log lines of an event to the earlier ones.
+/**
+ * merge adds the new samples, rounds and log lines of an event to the earlier ones.
+ * @param {View | null} old
+ * @param {View} next
+ * @returns {View}
+ */
 export function merge(old, next) {
   if (!old) return next;
   const add = (name, a = [], b = []) => a.concat(b).slice(-keep[name]);
