@@ -12,6 +12,7 @@ import (
 
 	cdp "github.com/chromedp/cdproto/network"
 	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
 
 	"github.com/jubatus/jubatus-go/docs"
 	"github.com/jubatus/jubatus-go/integration/internal/harness"
@@ -55,7 +56,7 @@ var pageCases = map[string]pageCase{
 		update: func(i int) (string, string) {
 			return "train", fmt.Sprintf(`["%s%v", %s]`, longName, i*7%pageUpdates > 15, parcel(i))
 		},
-		try:   []pageFact{{"predict", heavyParcel, "`Looks like ${r.label}`"}},
+		try:   []pageFact{{"classify", "[" + heavyParcel + "]", "`Looks like ${r[0].sort((a, b) => b.score - a.score)[0].label}`"}},
 		model: []pageFact{testedCount, {"get_labels", "", "`Examples learned ${Object.values(r).reduce((a, b) => a + b)} Labels 2`"}},
 	},
 	"regression": {
@@ -105,7 +106,7 @@ var pageCases = map[string]pageCase{
 	"stat": {
 		typed:  [][2]string{{"#method", "sum"}, {"#in-key", "load"}},
 		update: func(i int) (string, string) { return "push", fmt.Sprintf(`["load", %d]`, i) },
-		try:    []pageFact{{"sum", `"load"`, "short(r)"}},
+		try:    []pageFact{{"sum", `"load"`, "String(r)"}},
 	},
 	"graph": {
 		typed: [][2]string{{"#method", "get_node"}, {"#in-node_id", "hub"}},
@@ -144,7 +145,12 @@ func TestPageOfEachEngine(t *testing.T) {
 			s := harness.Serve(t, "juba"+table.Type, c.config(table.Type))
 			m := pageModel{pageCase: c, LocalMachine: &harness.LocalMachine{Gateway: s.Addr}, path: "/v1/"}
 			m.teach(t)
+			state := func() string { return countersIn(s.Get(t, "/v1/get_status")) + s.Get(t, "/evaluation") }
+			before := state()
 			m.visit(t, m.open(t, browser), "One server")
+			if after := state(); after != before {
+				t.Errorf("looking and typing have changed the model from\n%s\nto\n%s", before, after)
+			}
 		})
 	}
 	t.Run("cluster", func(t *testing.T) { pagesOfCluster(t, browser) })
@@ -191,6 +197,7 @@ func pagesOfCluster(t *testing.T, browser context.Context) {
 	p := m.open(t, browser)
 	m.visit(t, p, "The model answers, but needs attention")
 	p.Says(t, ".tbl", "127.0.0.3:")
+	p.Says(t, ".risks", "last seen at 127.0.0.3")
 	poll.Until(t, "one cause is named for all models", func() bool {
 		text := p.Text(t, ".risks")
 		return strings.Count(text, "Waiting for the machine") == 1 && strings.Count(text, "parcels_of_the_") == len(models)
@@ -272,6 +279,9 @@ func (m pageModel) open(t *testing.T, browser context.Context) *harness.Tab {
 func (m pageModel) visit(t *testing.T, p *harness.Tab, headline string) {
 	for _, field := range m.typed {
 		p.Fill(t, field[0], field[1])
+		if field[0] != "#method" {
+			p.Press(t, kb.Enter) // which must not teach
+		}
 	}
 	harness.Evaluate[bool](t, p, "(document.querySelector('#method')?.form.requestSubmit(), true)")
 	m.expect(t, p, m.try)

@@ -1,37 +1,58 @@
-// Finds the words of a text that speak for an answer.
-import {ask} from './server.js';
+// Finds the columns, and the words of a text, that speak for an answer.
 
 const words = /[\p{L}\p{N}]+(?:['’-][\p{L}\p{N}]+)*/gu;
 
-// unknown returns why the server's answer to a datum means nothing, or '' if it means something.
-export async function unknown(datum, signal) {
-  try {
-    const all = [await ask('explain', datum, signal)].flat();
-    const parts = all.flatMap(one => [...one.features, ...one.neighbors]).filter(part => part.value !== 0);
-    return parts.length && parts.every(part => ['constant', 'prior'].includes(part.key)) ? 'None of these values has been taught.' : '';
-  } catch (e) {
-    return unknownKeys(e);
-  }
+// meaningless returns why an answer means nothing, or '' if it means something. It takes the result of explain, which
+// servers of the original do not have.
+export function meaningless(explanation = []) {
+  const parts = [explanation].flat().flatMap(one => [...one.features, ...one.neighbors]).filter(part => part.value !== 0);
+  return parts.length && parts.every(part => ['constant', 'prior'].includes(part.key)) ? 'None of these values has been taught.' : '';
 }
 
 // unknownKeys says so if an error is that the server knows no key of a datum.
 export const unknownKeys = e => (/^(rpc_server error: ")?no key of the datum is known/.test(e.message)
   ? 'None of these fields has been taught.' : '');
 
-// reasons returns by how much each word of a text speaks for a label.
-export async function reasons(datum, key, label, signal) {
-  const text = datum[key];
-  if (typeof text !== 'string') return new Map();
-  // Servers of the original, behind a proxy, cannot explain their answers.
-  const all = await ask('explain', datum, signal).catch(() => []), of = all.find(one => one.label === label);
-  return spread(text, key, of?.features || []);
-}
-
 // feature reads the name of a feature that comes from text: KEY$VALUE, with
 // @TYPE#WEIGHTS unless the converter is "auto".
 export function feature(name) {
   const [, key, value] = name.match(/^([^$]*)\$(.*?)(?:@[^@]*#\w+\/\w+)?$/s) || [];
   return value === undefined || key.endsWith('@str') ? null : {key, value};
+}
+
+// The parts of an answer that belong to no column.
+const general = ['constant', 'prior', 'trend', 'network'];
+
+// The names of the numbers that describe the history of an id, given its column and a label or another column.
+const histories = {
+  count: id => `examples of this ${id}`,
+  rate: (id, label) => `share of ${label} for this ${id}`,
+  mean: id => `mean target of this ${id}`,
+  ratio: (id, column) => `${column}, compared with the usual one of this ${id}`,
+};
+
+// originOf returns the column that a feature comes from, and its word or category, if it has one. A number from the
+// history of an id counts as a column, whatever period it covers.
+function originOf(key) {
+  const [, id, measure, of] = key.match(/^(.*?)@history\$([a-z]+)\w*(?::(.*?))?(?:@[a-z]+)?$/s) ?? [];
+  if (Object.hasOwn(histories, measure)) return {column: histories[measure](id, of)};
+
+  const word = feature(key);
+  return word ? {column: word.key, word: word.value} : {column: key.replace(/@[^@]*$/, '')};
+}
+
+// reasonsOf adds up the features of each number, category and word, and names them as the user would. The largest part
+// comes first.
+export function reasonsOf(features) {
+  const parts = features.filter(f => !general.includes(f.key)).map(({key, value}) => ({...originOf(key), value}));
+  const columns = Map.groupBy(parts, part => part.column);
+  const reasons = [...columns].flatMap(([column, own]) => {
+    const words = [...new Set(own.map(part => part.word).filter(Boolean))];
+    const byWord = Map.groupBy(own, part => part.word ?? (words.length === 1 ? words[0] : ''));
+    const nameOf = word => (word && columns.size > 1 ? `${column}: ${word}` : word || column);
+    return [...byWord].map(([word, group]) => ({name: nameOf(word), value: group.reduce((sum, part) => sum + part.value, 0)}));
+  });
+  return reasons.sort((a, b) => Math.abs(b.value) - Math.abs(a.value));
 }
 
 // spread gives the values of features to the words that they contain or are part of.
