@@ -19,6 +19,7 @@ func TestTargetNumber(t *testing.T) {
 		{``, "650,5", `"numbers":[]`},
 		{`"text",` + comma, "1.250", `{"numbers":[1250],"example":"1.234,5"}`},
 		{comma, " 650,5 ", `"numbers":[650.5]`},
+		{`{"kind": "ignored", "target": true, "notation": "1.234,5"}`, "1.250", `"numbers":[1250]`},
 		{grouped, "1,250", `"numbers":[1250]`},
 		{clock, "14:30", `"numbers":[]`},
 		{comma + "," + grouped, "1.250", `"numbers":[1250,1.25]`},

@@ -94,7 +94,7 @@ func Read(key string, v *config.Value) (Column, error) {
 // setNotation sets the notation with a name, and reports whether the column's kind has that.
 func (c *Column) setNotation(name string) (ok bool) {
 	switch {
-	case c.numeric():
+	case c.numeric() || c.Target:
 		c.Notation, ok = cell.NotationNamed(name)
 	case c.Kind == cell.Time:
 		c.Dates, ok = cell.DateNotationNamed(name)

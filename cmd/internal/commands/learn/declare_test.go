@@ -94,3 +94,23 @@ func TestContinuedModelRefusesWhatDoesNotFit(t *testing.T) {
 	mustRun(t, "", "learn may.csv --label granted --config open.json")
 	expectRefusal(t, "learn may.csv --from may.jubatus --config codes.json", `has learned the column "income" with the kind number`)
 }
+
+// The web page reads a typed target in this notation.
+func TestDecimalCommasOfTheTargetAreRecorded(t *testing.T) {
+	for rooms, want := range map[string]string{
+		"%d":   `"rent": {"kind": "ignored", "notation": "1.234,5", "target": true}`,
+		"%d,5": `"rent": {"kind": "ignored", "target": true}`,
+	} {
+		table := "rooms;rent\n"
+		for i := range 60 {
+			table += fmt.Sprintf(rooms+";%d,25\n", i%5, 300+7*i)
+		}
+		folder(t, map[string]string{"flats.csv": table})
+		mustRun(t, "", "learn flats.csv --label rent")
+		mustRun(t, "", "learn flats.csv --from flats.jubatus --out next")
+		mustRun(t, "", "predict next.jubatus flats.csv")
+		if config, _ := os.ReadFile("flats.json"); !strings.Contains(string(config), want) {
+			t.Errorf("the configuration is %s, want %s", config, want)
+		}
+	}
+}
