@@ -27,7 +27,7 @@ function mean(members, key) {
 // axis returns the range of a key, and the share of its variance that lies between clusters.
 function axis(clusters, key) {
   const all = clusters.flat().filter(m => has(m, key)), values = all.map(m => m.point[key]), middle = mean(all, key);
-  const between = sum(clusters, c => sum(c, m => has(m, key) * m.weight) * (mean(c, key) - middle) ** 2 || 0);
+  const between = sum(clusters, c => sum(c, m => (has(m, key) ? m.weight : 0)) * (mean(c, key) - middle) ** 2 || 0);
   return {key, low: Math.min(...values), high: Math.max(...values), share: between / sum(all, m => m.weight * (m.point[key] - middle) ** 2)};
 }
 
@@ -40,6 +40,7 @@ export async function load(signal) {
   const all = keys.map(key => ({...axis(sample, key), time: times.has(key)})).filter(a => a.high > a.low).sort((a, b) => b.share - a.share);
   const axes = all.slice(0, 2), centers = clusters.length ? await askOr([], 'get_k_center', undefined, signal) : []; // dbscan has none
   const words = i => Object.entries(centers[i] || {}).filter(([key, value]) => typeof value === 'string' && centers.some(c => c[key] !== value));
+  /** @type {(i: number) => any[][]} */
   const means = i => all.filter((a, j) => j < 2 || a.share > 0.1).map(a => [a, mean(sample[i], a.key)]).filter(([, x]) => Number.isFinite(x));
   const text = i => [...means(i).slice(0, 20).map(([a, x]) => [a.key, written(a, x)]), ...words(i)].map(([key, x]) => `${first(key, 40)}: ${first(x, 100)}`).join(', ');
   return {axes, clusters: clusters.map((c, i) => ({text: text(i), weight: sum(c, m => m.weight), means: axes.map(a => mean(sample[i], a.key)), sample: sample[i]}))};

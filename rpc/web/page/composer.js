@@ -85,5 +85,5 @@ function line(field, i, setter) {
 function addField(fields, edited) {
   fields.push({name: '', value: '', type: ''});
   edited();
-  setTimeout(() => document.querySelector('.line:last-of-type .name')?.focus());
+  setTimeout(() => /** @type {HTMLElement} */ (document.querySelector('.line:last-of-type .name'))?.focus());
 }

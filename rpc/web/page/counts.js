@@ -46,5 +46,5 @@ export function counts(facts, evaluated) {
   ];
   const fact = (name, value, note) => h('div', null, h('dt', null, name), h('dd', null, value, note && h('small', null, note)));
   return h('dl', {class: 'facts'}, facts.method && fact('Method', facts.method),
-    sizes.filter(([, n]) => n > 0).map(([name, n, note]) => fact(name, whole(n), note)));
+    sizes.filter(([, n]) => Number(n) > 0).map(([name, n, note]) => fact(name, whole(n), note)));
 }

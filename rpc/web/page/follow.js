@@ -8,7 +8,7 @@ import {allowRequests, Failure, readEvents, request} from './request.js';
 import {isExcluded, mayCallDeadServer, noHistory, path, server} from './server.js';
 
 /**
- * @typedef {{type: string, name: string, processes: any[], rounds: any[], log: any[]}} View an event of GET /cluster
+ * @typedef {{type: string, name: string, ensemble: unknown, processes: any[], rounds: any[], log: any[]}} View an event of GET /cluster
  * @typedef {{about: any, cluster?: View, config?: string, history?: import('./server.js').History}} Description
  */
 
@@ -70,6 +70,7 @@ export async function check() {
   const turn = ++checking.started;
   checking.due = Infinity;
   checking.running++;
+  /** @type {{found?: Description, error?: any}} */
   const outcome = await describe().then(found => ({found}), error => ({error}));
   checking.running--;
   if (turn < checking.finished) return; // a later check has overtaken this one

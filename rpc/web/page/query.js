@@ -28,6 +28,7 @@ import {meaningless, spread, unknownKeys} from './why.js';
 export async function query(fields, learned, signal) {
   const datum = datumOf(fields);
   const [drops, found] = await Promise.all([dropped(fields, learned.columns, signal), resultFor(datum, signal)]);
+  /** @type {Answer} */
   const answer = {...found, drops, words: new Map(), speaksFor: ''};
 
   const isExplained = method('explain') && server.about.service !== 'anomaly';

@@ -122,7 +122,7 @@ function submitByShortcut(event) {
   const isShortcut = event.key === 'Enter' && (event.ctrlKey || event.metaKey);
   if (!isShortcut) return;
   event.preventDefault();
-  event.target.closest('form').requestSubmit();
+  /** @type {HTMLElement} */ (event.target).closest('form').requestSubmit();
 }
 
 /**
@@ -131,6 +131,7 @@ function submitByShortcut(event) {
  */
 function again(event) {
   if (event.detail > 1) return; // the second click of a double click
+  /** @type {HTMLButtonElement} */
   const button = document.querySelector('.composer .btn');
   teaching().attempt.state = 'none';
   button.focus(); // so that a key that is held down does not press this button again

@@ -24,7 +24,7 @@ async function answersFor(id, signal) {
 
 /** @param {InputEvent} event */
 function typed(event) {
-  Object.assign(field(), {user: event.target.value, allItems: false});
+  Object.assign(field(), {user: /** @type {HTMLInputElement} */ (event.target).value, allItems: false});
   changed();
 }
 
