@@ -5,6 +5,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/stacked/burst"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/stacked/delay"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/stacked/flat"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/stacked/shape"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -16,6 +17,7 @@ type local struct {
 	bursts    burst.Detector
 	upload    upload
 	surprise  surprise
+	call      delay.Call
 	delays    delays
 	reservoir reservoir
 
@@ -54,10 +56,10 @@ func (m *Model) State(s *engine.State) { s.Part(localPart{m}) }
 type localPart struct{ *Model }
 
 // The members of the local part in checkpoints: of format 4, of formats 5 to 9, and of later ones.
-const firstMembers, membersWithoutDelays, localMembers = 4, 10, 11
+const firstMembers, membersWithoutDelays, localMembers = 4, 10, 12
 
 // Pack appends [surprise, fingerprints, their counts, network, bursts, reservoir, rows of the probation,
-// category of the upload, misfit, numbers, delays].
+// category of the upload, misfit, numbers, call, delays].
 func (m localPart) Pack(b []byte) []byte {
 	r := &m.repeats
 	b = m.surprise.append(mpack.AppendArrayHeader(b, localMembers))
@@ -70,7 +72,7 @@ func (m localPart) Pack(b []byte) []byte {
 	b = m.probed.append(m.reservoir.append(m.bursts.Append(b)))
 	b = mpack.AppendUint(b, m.upload.category)
 	b = flat.AppendFields(mpack.AppendBool(b, m.misfit), m.local.numbers())
-	return m.delays.append(b)
+	return m.delays.append(m.call.Append(b))
 }
 
 // Unpack changes the network at once, because it has exclusive access.
@@ -103,7 +105,7 @@ func (m localPart) Unpack(r *mpack.Reader, _ engine.Source) (commit func(), err 
 		flat.ReadFields(d, l.numbers(), 1e200)
 	}
 	if members == localMembers {
-		l.delays = readDelays(d)
+		l.call, l.delays = delay.ReadCall(d), readDelays(d)
 	}
 	return func() { m.local = l }, d.Err()
 }

@@ -17,6 +17,7 @@ func (m *Model) observe(x *example, s *Scratch) (reshaped bool) {
 	t, all := &m.catalog, &m.totals.all
 	all[rowsAt]++
 	all[clockAt]++
+	m.call.Count(x.Batch)
 	t.counted++
 	t.limit = x.Limit
 	t.strays = 0
@@ -50,7 +51,7 @@ func (m *Model) observe(x *example, s *Scratch) (reshaped bool) {
 		tracker, bin := t.shape(c, n.Key.Name), -1
 		isTime := n.Time || c.hasUnixTimes()
 		if isTime && tracker.Cuts() > 0 && !tracker.Wild(n.X) {
-			switched := m.watchDelay(n.Key.Column, delay.Row{Time: n.X, Class: x.class, Batch: x.Batch})
+			switched := m.watchDelay(n.Key.Column, delay.Row{Time: n.X, Class: x.class, Call: m.call})
 			reshaped = reshaped || switched
 		}
 		if len(placed) > 0 && placed[0].Number == n {

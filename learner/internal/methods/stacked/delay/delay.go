@@ -16,8 +16,8 @@ import (
 // Row is what a detector needs to know of an example.
 type Row struct {
 	Time  float64
-	Class int    // the number of its label, or of the range of its target
-	Batch uint64 // how many examples have arrived together with it
+	Class int  // the number of its label, or of the range of its target
+	Call  Call // after it has counted the example
 }
 
 // Verdict is what the latest examples show.
@@ -57,7 +57,7 @@ func (d *Detector) Add(row Row) Verdict {
 	d.count(group, row.Time)
 
 	verdict := d.judgeBlock(group)
-	if d.frontier.left > 0 { // the rest of a shuffled call may fill the tail
+	if row.Call.left > 0 { // the rest of a shuffled call may fill the tail
 		return verdict
 	}
 	return cmp.Or(d.judgeTail(), verdict)
@@ -96,21 +96,18 @@ func (d *Detector) span() (span float64) {
 type frontier struct {
 	blocks     [2]float64 // the latest times of this block and of the last one
 	beforeCall float64
-	size, left float64 // of the present call; size is 0 before the first example
+	call       float64 // the number of the present one; 0 before the first example
 }
 
 // lag returns how far an example is behind the frontier.
 func (f *frontier) lag(row Row) float64 {
-	if f.size == 0 {
+	if f.call == 0 {
 		f.blocks = [2]float64{row.Time, row.Time}
 	}
 
-	size := float64(max(row.Batch, 1))
-	if f.left <= 0 || size != f.size {
-		f.beforeCall = max(f.blocks[0], f.blocks[1])
-		f.size, f.left = size, size
+	if row.Call.number != f.call {
+		f.beforeCall, f.call = max(f.blocks[0], f.blocks[1]), row.Call.number
 	}
-	f.left--
 	f.blocks[0] = max(f.blocks[0], row.Time)
 	return max(f.beforeCall-row.Time, 0)
 }
@@ -126,7 +123,7 @@ func (d *Detector) numbers() []*float64 {
 	all := []*float64{
 		&d.rows, &d.earliest, &d.slowest, &d.block.rows,
 		&t.major, &t.rows, &t.since, &t.first, &t.last, &t.verdicts,
-		&f.blocks[0], &f.blocks[1], &f.beforeCall, &f.size, &f.left,
+		&f.blocks[0], &f.blocks[1], &f.beforeCall, &f.call,
 		&s.gap, &s.quickTime, &s.advances, &s.quickBefore, &s.strikes,
 	}
 	for group := range groups {

@@ -15,6 +15,7 @@ const start, day = 1.7e9, 86400.0
 type event struct {
 	Row
 	arrival float64
+	batch   uint64
 }
 
 // stream describes events that happen at a steady rate.
@@ -41,7 +42,7 @@ func fixed(days ...float64) func(*rand.Rand, int, float64) float64 {
 func (s stream) arrived(r *rand.Rand) (list []event) {
 	for i := range s.days * s.perDay {
 		at := float64(i) / float64(s.perDay)
-		e := event{Row{Time: start + at*day, Class: s.class(r, at)}, at}
+		e := event{Row: Row{Time: start + at*day, Class: s.class(r, at)}, arrival: at}
 		if s.delay != nil {
 			e.arrival += s.delay(r, e.Class, at)
 		}
@@ -64,7 +65,7 @@ func inCalls(r *rand.Rand, list []event) {
 	for call := range slices.Chunk(list, 1000) {
 		shuffled(r, call)
 		for i := range call {
-			call[i].Batch = uint64(len(call))
+			call[i].batch = uint64(len(call))
 		}
 	}
 }
@@ -82,6 +83,16 @@ func byDayAndLabel(_ *rand.Rand, list []event) {
 
 // withTypo puts an early event into the future, but not so far that it would count as wild.
 func withTypo(_ *rand.Rand, list []event) { list[500].Time += 20 * day }
+
+// counted gives some events their calls.
+func counted(list []event) []event {
+	var c Call
+	for i := range list {
+		c.Count(list[i].batch)
+		list[i].Call = c
+	}
+	return list
+}
 
 // follow returns after how many events the delays first count as unequal, or -1, and whether they do in the end.
 func follow(d *Detector, list []event) (first int, unequal bool) {
@@ -140,7 +151,7 @@ func TestVerdicts(t *testing.T) {
 				r := rand.New(rand.NewPCG(seed, 0))
 				list := c.arrived(r)
 				send(r, list)
-				first, unequal := follow(new(Detector), list)
+				first, unequal := follow(new(Detector), counted(list))
 				if unequal != c.unequal || (first >= 0) != c.unequal {
 					t.Errorf("%s, way %d, seed %d: unequal is %v in the end, and first after %d of %d rows", name, way, seed, unequal, first, len(list))
 				}
@@ -158,7 +169,7 @@ func TestNoticedBeforeTheSlowLabel(t *testing.T) {
 		}
 		return 7
 	}}.arrived(r)
-	if first, _ := follow(new(Detector), list); first < 15000 || first > 15020 {
+	if first, _ := follow(new(Detector), counted(list)); first < 15000 || first > 15020 {
 		t.Errorf("it is noticed after %d rows, of which 15,000 were imported", first)
 	}
 }
@@ -168,7 +179,7 @@ func TestThinTailFills(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 0))
 	list := stream{30, 1000, func(_ *rand.Rand, day float64) int { return int(day / 20) }, nil}.arrived(r)
 	shuffled(r, list[20000:])
-	if first, unequal := follow(new(Detector), list); first < 0 || unequal {
+	if first, unequal := follow(new(Detector), counted(list)); first < 0 || unequal {
 		t.Errorf("unequal is %v in the end, and first after %d rows", unequal, first)
 	}
 }
@@ -179,7 +190,7 @@ func TestRareLabelIsAwaited(t *testing.T) {
 	classes := func(r *rand.Rand, _ float64) int { return max(r.IntN(2), [200]int{0: 2}[r.IntN(200)]) }
 	list := stream{40, 1000, classes, fixed(7, 7, 1)}.arrived(r)
 	var d Detector
-	first, _ := follow(&d, list[:10000])
+	first, _ := follow(&d, counted(list)[:10000])
 	if first < 0 {
 		t.Fatal("the early label is not noticed")
 	}
@@ -203,7 +214,7 @@ func TestDelaysBecomeEqual(t *testing.T) {
 
 		// The second half is followed by a stored copy.
 		var d Detector
-		if _, unequal := follow(&d, list[:10000]); !unequal {
+		if _, unequal := follow(&d, counted(list)[:10000]); !unequal {
 			t.Fatal("the early frauds are not noticed")
 		}
 		from := mpack.Decode(new(mpack.NewReader(d.Append(nil))))
