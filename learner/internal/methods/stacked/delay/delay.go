@@ -122,7 +122,7 @@ func (d *Detector) numbers() []*float64 {
 	t, f, s := &d.tail, &d.frontier, &d.suspect
 	all := []*float64{
 		&d.rows, &d.earliest, &d.slowest, &d.block.rows,
-		&t.major, &t.rows, &t.since, &t.first, &t.last, &t.verdicts,
+		&t.major, &t.rows, &t.since, &t.first, &t.last, &t.pause, &t.verdicts,
 		&f.blocks[0], &f.blocks[1], &f.beforeCall, &f.call,
 		&s.gap, &s.quickTime, &s.advances, &s.quickBefore, &s.strikes,
 	}

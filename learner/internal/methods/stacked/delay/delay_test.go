@@ -174,6 +174,19 @@ func TestNoticedBeforeTheSlowLabel(t *testing.T) {
 	}
 }
 
+func TestOutageWithinARunIsNoDelay(t *testing.T) {
+	list := stream{10, 1000, func(*rand.Rand, float64) int { return 0 }, nil}.arrived(nil)
+	for i := 8950; i < 9050; i++ {
+		list[i].Class = 1
+	}
+	for i := 9000; i < len(list); i++ {
+		list[i].Time += day
+	}
+	if first, _ := follow(new(Detector), counted(list)); first >= 0 {
+		t.Errorf("the delays count as unequal after %d rows", first)
+	}
+}
+
 // A shuffled file with only a new label looks like early labels at first.
 func TestThinTailFills(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 0))

@@ -6,6 +6,7 @@ type tail struct {
 	major       float64 // the most frequent group
 	rows        float64
 	first, last float64 // their earliest and latest time
+	pause       float64 // the largest step of the latest time, which may be a night or an outage
 	since       float64 // the number of all examples from the tail's first one on
 	verdicts    float64 // how often it has been found thin
 }
@@ -26,6 +27,7 @@ func (d *Detector) followTail(group int, time float64) {
 			t.first, t.last = time, time
 		}
 		t.rows++
+		t.pause = max(t.pause, time-t.last)
 		t.first, t.last = min(t.first, time), max(t.last, time)
 	}
 	if t.rows > 0 {
@@ -51,7 +53,7 @@ func (d *Detector) judgeTail() Verdict {
 	if unbroken {
 		compared = d.rows
 	}
-	usual := (compared - t.rows) * (t.last - t.first) / usualSpan
+	usual := (compared - t.rows) * (t.last - t.first - t.pause) / usualSpan
 	if t.rows < thin*usual && 2*d.counts[major] > d.rows {
 		t.verdicts++
 		d.suspect.gap = t.last - d.latest[major]
