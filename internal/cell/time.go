@@ -13,6 +13,17 @@ var layouts = [...]string{
 	"2006-01-02T15:04:05Z0700", "2006-01-02T15:04:05Z07", "2006-01-02T15:04Z07:00",
 }
 
+// layoutsFor returns the layouts without the first ones that cannot fit a text, because each failure allocates an error.
+func layoutsFor(text string) []string {
+	switch {
+	case len(text) == len(time.DateOnly):
+		return layouts[2:]
+	case !strings.ContainsAny(text[len(time.DateOnly):], "Z+-"):
+		return layouts[1:]
+	}
+	return layouts[:]
+}
+
 // ParseTime reads a date or a time as in ISO 8601, also with a blank before the hour or the zone.
 // A time without a zone is in UTC, and a date is its midnight.
 func ParseTime(text []byte) (time.Time, bool) {
@@ -30,7 +41,7 @@ func ParseTimeOffset(text []byte) (t time.Time, hasOffset, ok bool) {
 	if len(s) > date && strings.ContainsRune(" Tt", rune(s[date])) {
 		s = s[:date] + "T" + strings.Replace(strings.Replace(s[date+1:], " UTC", "Z", 1), " ", "", 1)
 	}
-	for _, layout := range layouts {
+	for _, layout := range layoutsFor(s) {
 		if t, err := time.ParseInLocation(layout, s, time.UTC); err == nil {
 			return t, strings.Contains(layout, "Z"), true
 		}

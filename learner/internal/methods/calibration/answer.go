@@ -2,7 +2,6 @@ package calibration
 
 import (
 	"math"
-	"slices"
 
 	"github.com/jubatus/jubatus-go/learner/internal/base/fastexp"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -45,14 +44,19 @@ func (a *Answer) Set(label []byte, weight float64, scores []float64, name func(p
 	if len(scores) > fewLabels {
 		a.floor = sparseFloor
 	}
-	top := slices.Max(scores)
+	top := scores[0]
+	for _, score := range scores { // slices.Max is slower, because it looks for NaN
+		if score > top {
+			top = score
+		}
+	}
 	sum := 0.0
 	for _, score := range scores {
 		sum += fastexp.Of(score - top)
 	}
 
-	// The log odds of a label are at most its distance from the top score, so most labels need no logarithm.
-	lowest := top + float64(a.floor-evenBin)/binsPerUnit
+	// Labels with less than the probability of the bin below the floor need no logarithm.
+	lowest := top + math.Log(sum*lowestIn(max(a.floor-1, 0)))
 	for place, score := range scores {
 		if score >= lowest {
 			rest := max(sum-fastexp.Of(score-top), 0)

@@ -8,7 +8,6 @@ import (
 	"math"
 	"math/bits"
 	"math/rand/v2"
-	"slices"
 	"strconv"
 
 	"github.com/jubatus/jubatus-go/internal/cell"
@@ -115,22 +114,17 @@ func (r *Row) keep(text []byte) []byte {
 	return r.text[start:len(r.text):len(r.text)]
 }
 
-// Extend adds some numbers that are in no datum. It sorts them.
+// Extend adds some numbers that are in no datum, in the usual order.
 func (r *Row) Extend(numbers []Number) {
 	r.Extended = true
-	slices.SortFunc(numbers, compareNumbers)
-	own, more := len(r.Numbers), len(numbers)
-	r.Numbers = append(r.Numbers, numbers...)
-	for own > 0 && more > 0 { // merge from the end
-		if r.Numbers[own-1].Key.Hash > numbers[more-1].Key.Hash {
-			r.Numbers[own+more-1] = r.Numbers[own-1]
-			own--
-		} else {
-			r.Numbers[own+more-1] = numbers[more-1]
-			more--
+	for _, n := range numbers {
+		i := len(r.Numbers)
+		r.Numbers = append(r.Numbers, n)
+		for ; i > 0 && r.Numbers[i-1].Key.Hash > n.Key.Hash; i-- {
+			r.Numbers[i] = r.Numbers[i-1]
 		}
+		r.Numbers[i] = n
 	}
-	copy(r.Numbers, numbers[:more])
 }
 
 // Digits returns the category that a number stands for, in all its spellings.

@@ -100,12 +100,10 @@ func (t *catalog) listHidden() {
 	t.hidden = new(deep.Inputs)
 	for i := range t.columns {
 		c := &t.columns[i]
-		if t.hides(c) && c.numeric >= 0 {
-			t.hidden.Columns = append(t.hidden.Columns, uint32(c.numeric))
-		}
-		if !c.datesHidden() {
+		if !c.datesHidden() || c.numeric < 0 {
 			continue
 		}
+		t.hidden.Columns = append(t.hidden.Columns, uint32(c.numeric))
 		key := rows.Key{Hash: hashOf(t.keys[i])}
 		for month := time.January; month <= time.December; month++ {
 			t.hidden.Categories = append(t.hidden.Categories, deep.Slot(derived(&key, monthFeature+int(month))))

@@ -36,7 +36,9 @@ func (m *Model) explainNetwork(s *Scratch, all Reasons) {
 	whole, f := slices.Clone(s.Scores), &s.features
 	var sources []*rows.Key // the column of each input
 	for _, n := range f.numbers {
-		sources = append(sources, n.Key)
+		if !n.column.counting {
+			sources = append(sources, n.Key)
+		}
 	}
 	sources = append(sources, f.origins...)
 

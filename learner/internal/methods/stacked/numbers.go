@@ -218,6 +218,9 @@ func (f *features) addNumbers() {
 
 	for i := 0; i < len(f.numbers) && m.network != nil; i++ {
 		n := &f.numbers[i]
+		if n.column.counting { // the network would gain little for its time
+			continue
+		}
 		f.inputs.Columns = append(f.inputs.Columns, uint32(n.column.numeric))
 		f.inputs.Numbers = append(f.inputs.Numbers, n.input)
 	}
