@@ -2,6 +2,7 @@ package classifier
 
 import (
 	"github.com/jubatus/jubatus-go/learner/internal/methods/calibration"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/layers"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/prequential"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/rows"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/stacked"
@@ -11,10 +12,16 @@ import (
 
 // remember counts the answer to an example. name returns the label of a score.
 func (e *stackedEngine) remember(label []byte, row *rows.Row, scores []float64, name func(place int) string) {
-	if e.quality != nil && len(scores) > 1 {
+	if e.quality != nil && len(scores) > 1 && e.inSample(row, len(scores)) {
 		e.answer.Set(label, row.Weight, scores, name)
 		e.thresholds.Add(&e.answer)
 	}
+}
+
+// inSample reports whether an answer with some labels counts. With many, counting all would slow learning down by a twentieth.
+func (e *stackedEngine) inSample(row *rows.Row, labels int) bool {
+	const manyLabels, first, oneIn = 16, 2000, 4
+	return labels <= manyLabels || e.model.Examples() < first || layers.Scramble(row.Print+e.model.Examples())%oneIn == 0
 }
 
 // note is like remember for an example of a batch, whose answers count when it has been learned (shared lock).

@@ -277,9 +277,7 @@ func (a *Answers) Handler() engine.Handler { return answers.handler(a != nil, a)
 
 func (a *Answers) report() *result {
 	r := a.result(a.part(), a.last(few), a.last(many))
-	if a.Thresholds != nil {
-		r.precisions = a.Thresholds.AveragePrecisions()
-	}
+	r.thresholds = a.Thresholds
 	return r
 }
 

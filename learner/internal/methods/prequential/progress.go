@@ -203,8 +203,8 @@ func (k kind) handler(on bool, e reporter) engine.Handler {
 		call.Acquire()
 		r := e.report()
 		r.extended = optional.Wanted(call.Args, 0)
-		if !optional.WantsAveragePrecision(call.Args) {
-			r.precisions = nil
+		if r.thresholds != nil && optional.WantsAveragePrecision(call.Args) { // with many labels, they take longer than the rest
+			r.precisions = r.thresholds.AveragePrecisions()
 		}
 		call.Out = e.respond(call.Out, call.Args, k.append(nil, r), e.appendLatest)
 		return nil

@@ -3,6 +3,7 @@ package prequential
 import (
 	"math"
 
+	"github.com/jubatus/jubatus-go/learner/internal/methods/calibration"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -16,6 +17,7 @@ type result struct {
 	// precisions has the average precisions of the labels, if they are wanted. They are those of the model's recent answers, so the
 	// short window does not report them.
 	precisions map[string]float64
+	thresholds *calibration.Thresholds // their source on a server; may be nil
 
 	extended bool // whether it has the optional fields
 }
