@@ -89,7 +89,7 @@ func TestIndexDoesNotDependOnQueries(t *testing.T) {
 }
 
 func TestRangesAreSampledOnlyInBulk(t *testing.T) {
-	for pause, want := range map[time.Duration][2]int{10 * time.Millisecond: {18000, 20000}, 100 * time.Microsecond: {5250, 5800}} {
+	for pause, want := range map[time.Duration][2]int{10 * time.Millisecond: {18000, 20000}, 100 * time.Microsecond: {1250, 1800}} {
 		var s sample
 		now, allowed := time.Unix(1e9, 0), 0
 		for range 20000 {

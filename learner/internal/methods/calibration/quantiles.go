@@ -145,7 +145,7 @@ type sample struct {
 // allows reports whether an estimate gets its range. All do, unless they arrive in bulk.
 func (s *sample) allows(now func() time.Time) bool {
 	const (
-		first      = 5000
+		first      = 1000
 		perSecond  = 256
 		clockEvery = 16 // calls
 	)
