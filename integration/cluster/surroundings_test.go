@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
@@ -224,9 +225,11 @@ func (b balancer) keepsRolesApart(t *testing.T, asker, writer string) {
 }
 
 // restartInTurn restarts each node once the agent of the one before is ready, as the manual says.
+// It stops them as "jubatus stop" and systemd do. After Ctrl-C, a gateway would not wait for the balancers, and could close a
+// connection on which one has just sent a call.
 func (c surrounded) restartInTurn(t *testing.T) {
 	for _, node := range c.nodes {
-		if err := node.Process.Signal(os.Interrupt); err != nil {
+		if err := node.Process.Signal(syscall.SIGTERM); err != nil {
 			t.Fatal(err)
 		}
 		node.Exit(t)
