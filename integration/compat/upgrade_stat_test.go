@@ -50,6 +50,7 @@ func TestRollingUpgradeOfStat(t *testing.T) {
 		return m
 	}
 
+	servers[0].ready(t)
 	waitUntil(t, "both servers own keys", func() bool { return ring().Placement().Len() == 2 })
 	round("before the upgrade", oldProxy, newProxy)
 	for i, port := range ports {
