@@ -195,7 +195,7 @@ func remembers(t *testing.T, typ, config string, rounded bool) {
 			goldentest.SameObject(t, what+", "+c.Method.Name, plain.do(t, c), restored.do(t, c), order, tolerance)
 		}
 		if !rounded {
-			goldentest.SameObject(t, what+", model", plain.model(t), restored.model(t), order, tolerance)
+			goldentest.SameObject(t, what+", model", goldentest.Listed(t, plain.model(t)), goldentest.Listed(t, restored.model(t)), order, tolerance)
 		}
 	}
 	both(30)

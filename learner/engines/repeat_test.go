@@ -85,9 +85,10 @@ func TestRepeat(t *testing.T) {
 				}
 				for i, e := range c.Engines {
 					again := c.Repeat(t, i)
-					goldentest.SamePrepared(t, "model", e.Pack(nil), again.Pack(nil), goldentest.AsIs, 1e-7*float64(seed/2), func(v goldentest.Value) goldentest.Value {
+					want, got := goldentest.Listed(t, e.Pack(nil)), goldentest.Listed(t, again.Pack(nil))
+					goldentest.SamePrepared(t, "model", want, got, goldentest.AsIs, 1e-7*float64(seed/2), func(v goldentest.Value) goldentest.Value {
 						if name == "tails" {
-							return v.(goldentest.List)[0] // without the next id, which clusters ignore
+							return v.(goldentest.List)[0].(goldentest.List)[0] // without the next id, which clusters ignore
 						}
 						return v
 					})

@@ -104,7 +104,7 @@ func continues(t *testing.T, typ, config string, seed uint64, rounded bool) {
 		goldentest.SameObject(t, c.Method.Name, first.do(t, c), second.do(t, c), order, tolerance)
 	}
 	if !rounded {
-		goldentest.SameObject(t, "model", first.Pack(nil), second.Pack(nil), order, tolerance)
+		goldentest.SameObject(t, "model", goldentest.Listed(t, first.Pack(nil)), goldentest.Listed(t, second.Pack(nil)), order, tolerance)
 	}
 }
 

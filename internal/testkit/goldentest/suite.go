@@ -112,6 +112,18 @@ func SamePrepared(t testing.TB, what string, want, got []byte, order Order, tole
 	}
 }
 
+// Listed returns a list of the objects in a packed model, which others may follow, such as its recent answers.
+func Listed(t testing.TB, packed []byte) []byte {
+	t.Helper()
+	n := 0
+	for r := mpack.NewReader(packed); r.Len() > 0; n++ {
+		if err := r.Skip(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return append(mpack.AppendArrayHeader(nil, n), packed...)
+}
+
 // same is SamePrepared with the suite's Prepare.
 func (s Suite) same(t *testing.T, what string, want, got []byte, order Order, tolerance float64) {
 	t.Helper()
