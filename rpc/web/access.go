@@ -56,7 +56,7 @@ func (s *site) identify(next http.Handler) http.Handler {
 // pageHeader marks the requests that the script of the web page makes.
 const pageHeader = "X-Jubatus-Page"
 
-// refuse answers a caller who may not make a request. A browser that lacks a token is told how to enter one.
+// refuse answers a caller who may not make a request. A browser that lacks a token gets a page that explains how to enter one.
 func refuse(w http.ResponseWriter, r *http.Request, e *callError) {
 	lacksToken := e.status == http.StatusUnauthorized
 	if lacksToken && wantsPage(r) {

@@ -62,7 +62,9 @@ func (e entry) ignores() bool { return e.Kind == cell.Ignored && !e.Guessed }
 
 // isOpen reports whether a declaration leaves open what the model has learned of the column.
 func (e entry) isOpen() bool {
-	return e.value == nil || e.Kind == cell.Ignored && (e.Guessed || !e.Target)
+	// An ignored input may have been learned before it was declared, or in spite of a guess. A target is never guessed.
+	ignoredInput := e.Kind == cell.Ignored && !e.Target
+	return e.value == nil || ignoredInput
 }
 
 // Covers reports whether the declaration of a column is also that of a key without one: of an element of the array, or of a member
@@ -80,7 +82,8 @@ func Added(typ string, before, after *config.Value) (added []Column) {
 	guesses := AcceptsGuesses(typ, after)
 	for _, p := range pairs(before, after) {
 		old, next := p.first, p.second
-		harmless := next.isGuess() || next.ignores() && guesses || differInInferred(old, next)
+		dropped := next.ignores() && guesses // to the weights, its values are missing
+		harmless := next.isGuess() || dropped || differInInferred(old, next)
 		if old.isOpen() && !harmless {
 			added = append(added, next.Column)
 		}

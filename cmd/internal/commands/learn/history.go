@@ -22,7 +22,9 @@ func (r *run) arrange(t *table.Table) (examples.Order, error) {
 	}
 
 	// Whether all rows of a pipe arrive in time for a server is chance.
-	shuffles := (r.known.Edition >= 3 || r.compare) && !(t.Pipe() && r.addr != "")
+	pipeToServer := t.Pipe() && r.addr != ""
+	prefersRandomOrder := r.known.Edition >= 3 || r.compare
+	shuffles := prefersRandomOrder && !pipeToServer
 	order, err := r.Rows.Arrange(r.keepOrder || r.hasHistory(), shuffles, r.openTests)
 	order.ForHistory = r.hasHistory()
 	return order, err

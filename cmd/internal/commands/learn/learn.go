@@ -176,6 +176,7 @@ func action(c *cli.Context, names []string, called func(string) string) error {
 		return err
 	}
 	format := c.String("format")
+	choosesModel := r.addr != "" || r.compare || r.linear || c.IsSet("clusters")
 	switch {
 	case len(names) == 0:
 		return errors.New("a FILE is needed, for example: jubatus learn iris.csv --label species")
@@ -183,7 +184,7 @@ func action(c *cli.Context, names []string, called func(string) string) error {
 		return errors.New("--test needs a FILE or a share such as 20%, not a topic")
 	case r.Type != "" && !slices.Contains(estimator.Types, r.Type):
 		return fmt.Errorf("--type is one of %s, not %q", strings.Join(estimator.Types, ", "), r.Type)
-	case r.from != "" && (r.addr != "" || r.compare || r.linear || c.IsSet("clusters")):
+	case r.from != "" && choosesModel:
 		return errors.New("--from cannot be combined with --server, --compare, --linear or --clusters: the model has its own configuration")
 	case c.IsSet("clusters") && (r.Type != "clustering" || r.config != "" || r.addr != ""):
 		return errors.New("--clusters needs --type clustering, and cannot be combined with --config or --server")

@@ -79,7 +79,9 @@ func (t *catalog) eventTime(row *rows.Row) (time float64, ok bool) {
 			width = math.MaxFloat32
 		}
 
-		if !ok || width < least/2 || width < 2*least && seconds > time {
+		muchNarrower := width < least/2
+		similarButLater := width < 2*least && seconds > time
+		if !ok || muchNarrower || similarButLater {
 			time, least, ok = seconds, width, true
 		}
 	}

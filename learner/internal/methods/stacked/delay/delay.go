@@ -30,7 +30,7 @@ const (
 	Unequal                // some labels arrive sooner
 )
 
-// groups is the number of classes that are told apart. Further ones share a group.
+// groups is the number of classes that a detector distinguishes. Further ones share a group.
 const groups = 8
 
 // Detector follows one column of times. The zero value has seen none. It has only numbers, so that it is easily stored.
