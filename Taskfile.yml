@@ -28,7 +28,7 @@ tasks:
     env:
       JUBATUS_QUALITY: "1"
     cmds:
-      - go test -count=1 -timeout 1h -v -run TestQuality ./integration/quality ./learner/internal/methods/skew
+      - go test -count=1 -timeout 1h -v -run TestQuality ./integration/quality ./learner/supervised/stacked/skew
 
   lint:
     desc: Check format, code, exported names and unused functions
@@ -47,7 +47,7 @@ tasks:
       JUBATUS_TORTURE: "1"
     cmds:
       - go test -timeout 30m ./integration/crash
-      - go test -run 'Simulation|ClusterCountsOnce' -timeout 30m ./coord/member ./learner
+      - go test -run 'Simulation|ClusterCountsOnce' -timeout 30m ./coord/ensemble ./learner
       - go test -timeout 3h ./integration/sim
       - go test -run 'TestTorture|TestAnyMachineCanFail|TestDegradedMachines' -timeout 2h ./integration/...
 

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
+	"github.com/jubatus/jubatus-go/integration/testkit/coordtest"
 )
 
 // TestConfigInUse: writing a config in use fails after a time limit, with the

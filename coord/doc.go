@@ -6,7 +6,7 @@
 // The service that stores the tree is behind the interface [Coordinator].
 // Packages coord/etcd and coord/zookeeper implement it; everything else here
 // works with any implementation. Running an ensemble of etcd members is left to
-// package coord/member.
+// package coord/ensemble.
 //
 // # Lost sessions
 //

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
+	"github.com/jubatus/jubatus-go/integration/testkit/coordtest"
 )
 
 // newService returns a coordination service in memory with the directories of the

@@ -5,7 +5,7 @@ import (
 	"testing/synctest"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
+	"github.com/jubatus/jubatus-go/integration/testkit/coordtest"
 )
 
 // idSite is a cluster that remembers all its ids.

@@ -5,8 +5,8 @@ import (
 	"testing/synctest"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
-	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+	"github.com/jubatus/jubatus-go/integration/testkit/coordtest"
+	"github.com/jubatus/jubatus-go/integration/testkit/poll"
 )
 
 func TestLosses(t *testing.T) { synctest.Test(t, testLosses) }

@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/jubatus/jubatus-go/coord"
-	_ "github.com/jubatus/jubatus-go/internal/testkit/seeded"
+	_ "github.com/jubatus/jubatus-go/integration/testkit/seeded"
 )
 
 // ringOf builds the ring of some servers.

@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/learner/internal/node/lifecycle"
-	"github.com/jubatus/jubatus-go/learner/internal/node/replica"
-	"github.com/jubatus/jubatus-go/learner/service"
+	"github.com/jubatus/jubatus-go/learner/replica"
+	"github.com/jubatus/jubatus-go/learner/replica/lifecycle"
+	"github.com/jubatus/jubatus-go/rpc/service"
 )
 
 // endingReplay is a journal whose replay ends after it has reported its progress once.

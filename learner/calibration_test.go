@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
-	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
+	"github.com/jubatus/jubatus-go/integration/testkit/goldentest"
+	"github.com/jubatus/jubatus-go/integration/testkit/nettest"
 )
 
 const recommendedLinear = `{"edition": 3, "method": "adaptive", "parameter": {"linear": true}}`

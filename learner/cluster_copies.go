@@ -4,14 +4,14 @@ import (
 	"context"
 	"errors"
 
-	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	"github.com/jubatus/jubatus-go/coord/records/manifest"
+	"github.com/jubatus/jubatus-go/learner/cluster/holders"
+	"github.com/jubatus/jubatus-go/learner/disk/copies"
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/internal/node/copies"
-	"github.com/jubatus/jubatus-go/learner/internal/node/holders"
-	"github.com/jubatus/jubatus-go/learner/internal/node/lifecycle"
-	"github.com/jubatus/jubatus-go/learner/service"
+	"github.com/jubatus/jubatus-go/learner/replica/lifecycle"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
+	"github.com/jubatus/jubatus-go/rpc/service"
 )
 
 // This file carries the copies of updates between a server and its holder; see package copies.

@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
-	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
-	"github.com/jubatus/jubatus-go/internal/wire/positions"
-	"github.com/jubatus/jubatus-go/learner/stat"
+	"github.com/jubatus/jubatus-go/integration/testkit/coordtest"
+	"github.com/jubatus/jubatus-go/integration/testkit/nettest"
+	"github.com/jubatus/jubatus-go/learner/engines/stat"
+	"github.com/jubatus/jubatus-go/rpc/wire/positions"
 )
 
 // simulateLoss runs a test with a cluster as on ZooKeeper. lose empties the service, and gives the servers time to notice.

@@ -3,11 +3,11 @@ package learner
 import (
 	"context"
 
-	"github.com/jubatus/jubatus-go/internal/wire/declared"
-	"github.com/jubatus/jubatus-go/learner/config"
+	"github.com/jubatus/jubatus-go/learner/disk/modelfile"
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/internal/node/declarations"
-	"github.com/jubatus/jubatus-go/learner/modelfile"
+	"github.com/jubatus/jubatus-go/learner/engine/config"
+	"github.com/jubatus/jubatus-go/learner/engine/config/declared"
+	"github.com/jubatus/jubatus-go/learner/replica/declarations"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 

@@ -12,10 +12,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
-	"github.com/jubatus/jubatus-go/internal/testkit/need"
+	"github.com/jubatus/jubatus-go/integration/testkit/goldentest"
+	"github.com/jubatus/jubatus-go/integration/testkit/need"
 	"github.com/jubatus/jubatus-go/learner"
-	"github.com/jubatus/jubatus-go/learner/journal"
+	"github.com/jubatus/jubatus-go/learner/disk/journal"
 )
 
 const statConfig = `{"window_size":1000}`

@@ -9,8 +9,8 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/disktest"
-	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+	"github.com/jubatus/jubatus-go/integration/testkit/disktest"
+	"github.com/jubatus/jubatus-go/integration/testkit/poll"
 )
 
 // While the disk is full, a server answers queries, and learns again as soon as there is space.

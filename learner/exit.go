@@ -6,7 +6,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/daemon"
-	"github.com/jubatus/jubatus-go/learner/config"
+	"github.com/jubatus/jubatus-go/learner/engine/config"
 )
 
 // exitError converts err, the error with which the node ends, to a *daemon.ExitError. It returns nil if err is nil. It

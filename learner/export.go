@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/cluster/versions"
+	"github.com/jubatus/jubatus-go/coord/records/versions"
 )
 
 // exportCopy holds an in-memory copy of a standalone node's model while a command downloads it, so that an export needs

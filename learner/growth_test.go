@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/jubatus/jubatus-go/learner/internal/base/bounded"
+	"github.com/jubatus/jubatus-go/learner/engine/bounded"
 )
 
 // The model is too large only if a garbage collection does not help.

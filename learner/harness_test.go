@@ -19,21 +19,21 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/internal/cluster/supervised"
+	"github.com/jubatus/jubatus-go/integration/testkit/coordtest"
+	"github.com/jubatus/jubatus-go/integration/testkit/goldentest"
+	"github.com/jubatus/jubatus-go/integration/testkit/need"
+	"github.com/jubatus/jubatus-go/integration/testkit/nettest"
+	"github.com/jubatus/jubatus-go/integration/testkit/poll"
 	"github.com/jubatus/jubatus-go/internal/daemon"
-	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
-	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
-	"github.com/jubatus/jubatus-go/internal/testkit/need"
-	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
-	"github.com/jubatus/jubatus-go/internal/testkit/poll"
-	"github.com/jubatus/jubatus-go/learner/classifier"
-	"github.com/jubatus/jubatus-go/learner/clustering"
+	"github.com/jubatus/jubatus-go/internal/statedir"
+	"github.com/jubatus/jubatus-go/learner/cluster/mix"
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/graph"
-	"github.com/jubatus/jubatus-go/learner/mix"
-	"github.com/jubatus/jubatus-go/learner/nearestneighbor"
-	"github.com/jubatus/jubatus-go/learner/recommender"
-	"github.com/jubatus/jubatus-go/learner/regression"
+	"github.com/jubatus/jubatus-go/learner/engines/classifier"
+	"github.com/jubatus/jubatus-go/learner/engines/clustering"
+	"github.com/jubatus/jubatus-go/learner/engines/graph"
+	"github.com/jubatus/jubatus-go/learner/engines/nearestneighbor"
+	"github.com/jubatus/jubatus-go/learner/engines/recommender"
+	"github.com/jubatus/jubatus-go/learner/engines/regression"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -117,7 +117,7 @@ type running struct {
 	client      *rpc.Client
 	cancel      context.CancelFunc
 	result      chan error
-	agentState  *supervised.State // may be nil
+	agentState  *statedir.State // may be nil
 }
 
 // prepare makes a standalone node of type stat, on a free port, that does not run
@@ -186,7 +186,7 @@ func (r *running) run(t testing.TB) {
 	ctx, cancel := context.WithCancel(context.Background())
 	r.cancel = cancel
 	if r.agentState != nil {
-		ctx = supervised.NewContext(ctx, *r.agentState)
+		ctx = statedir.NewContext(ctx, *r.agentState)
 	}
 	go func() { r.result <- r.Run(ctx) }()
 	t.Cleanup(func() { r.stop(t) })

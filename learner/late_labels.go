@@ -3,12 +3,12 @@ package learner
 import (
 	"context"
 
-	"github.com/jubatus/jubatus-go/internal/wire/attemptid"
-	"github.com/jubatus/jubatus-go/internal/wire/issuer"
-	"github.com/jubatus/jubatus-go/learner/durable"
-	"github.com/jubatus/jubatus-go/learner/internal/node/latelabel"
-	"github.com/jubatus/jubatus-go/learner/internal/node/mirroring"
+	"github.com/jubatus/jubatus-go/learner/cluster/latelabel"
+	"github.com/jubatus/jubatus-go/learner/cluster/mirroring"
+	"github.com/jubatus/jubatus-go/learner/disk/durable"
 	"github.com/jubatus/jubatus-go/rpc"
+	"github.com/jubatus/jubatus-go/rpc/wire/attemptid"
+	"github.com/jubatus/jubatus-go/rpc/wire/issuer"
 )
 
 // This file connects a node with its latelabel.Service.

@@ -6,13 +6,13 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/jubatus/jubatus-go/internal/wire/positions"
-	"github.com/jubatus/jubatus-go/learner/config"
+	"github.com/jubatus/jubatus-go/learner/cluster/consumers"
+	"github.com/jubatus/jubatus-go/learner/cluster/member"
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/internal/node/consumers"
-	"github.com/jubatus/jubatus-go/learner/internal/node/member"
-	"github.com/jubatus/jubatus-go/learner/service"
+	"github.com/jubatus/jubatus-go/learner/engine/config"
 	"github.com/jubatus/jubatus-go/rpc"
+	"github.com/jubatus/jubatus-go/rpc/service"
+	"github.com/jubatus/jubatus-go/rpc/wire/positions"
 )
 
 // This file builds the handler of each method: a core that executes the call, and layers around the core. Only the

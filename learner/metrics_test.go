@@ -5,10 +5,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/integration/testkit/poll"
 	"github.com/jubatus/jubatus-go/internal/metrics"
-	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/internal/node/capability"
+	"github.com/jubatus/jubatus-go/learner/replica/capability"
 )
 
 // sized is an engine with a status and a quality.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/procinfo"
-	"github.com/jubatus/jubatus-go/learner/datum"
+	"github.com/jubatus/jubatus-go/rpc/datum"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 

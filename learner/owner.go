@@ -4,14 +4,14 @@ import (
 	"context"
 	"errors"
 
-	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
-	"github.com/jubatus/jubatus-go/internal/wire/updateid"
-	"github.com/jubatus/jubatus-go/learner/internal/node/handover"
-	"github.com/jubatus/jubatus-go/learner/internal/node/lifecycle"
-	"github.com/jubatus/jubatus-go/learner/internal/node/membership"
-	"github.com/jubatus/jubatus-go/learner/service"
+	"github.com/jubatus/jubatus-go/coord/records/manifest"
+	"github.com/jubatus/jubatus-go/learner/cluster/handover"
+	"github.com/jubatus/jubatus-go/learner/cluster/membership"
+	"github.com/jubatus/jubatus-go/learner/replica/lifecycle"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
+	"github.com/jubatus/jubatus-go/rpc/service"
+	"github.com/jubatus/jubatus-go/rpc/wire/updateid"
 )
 
 // This file connects a node with the ring in its cluster's manifest.

@@ -1,8 +1,8 @@
 package learner
 
 import (
-	"github.com/jubatus/jubatus-go/learner/internal/node/consumers"
-	"github.com/jubatus/jubatus-go/learner/mix"
+	"github.com/jubatus/jubatus-go/learner/cluster/consumers"
+	"github.com/jubatus/jubatus-go/learner/cluster/mix"
 )
 
 // This file connects a node with its consumers.Service.

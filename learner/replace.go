@@ -11,12 +11,12 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/cluster/versions"
+	"github.com/jubatus/jubatus-go/coord/records/versions"
 	"github.com/jubatus/jubatus-go/internal/files"
-	"github.com/jubatus/jubatus-go/learner/internal/node/member"
-	"github.com/jubatus/jubatus-go/learner/internal/node/replica"
-	"github.com/jubatus/jubatus-go/learner/modelfile"
-	"github.com/jubatus/jubatus-go/learner/saves"
+	"github.com/jubatus/jubatus-go/learner/cluster/member"
+	"github.com/jubatus/jubatus-go/learner/disk/modelfile"
+	"github.com/jubatus/jubatus-go/learner/disk/saves"
+	"github.com/jubatus/jubatus-go/learner/replica"
 )
 
 // This file replaces the model of a standalone node that has a state directory, for load and rollback alike. The new

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/engine/config"
 	"github.com/jubatus/jubatus-go/learner/engines"
 )
 

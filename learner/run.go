@@ -11,12 +11,12 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/internal/cluster/supervised"
 	"github.com/jubatus/jubatus-go/internal/daemon"
 	"github.com/jubatus/jubatus-go/internal/files"
-	"github.com/jubatus/jubatus-go/internal/wire/itemsconfig"
-	"github.com/jubatus/jubatus-go/learner/config"
-	"github.com/jubatus/jubatus-go/learner/internal/node/lifecycle"
+	"github.com/jubatus/jubatus-go/internal/statedir"
+	"github.com/jubatus/jubatus-go/learner/engine/config"
+	"github.com/jubatus/jubatus-go/learner/engine/config/itemsconfig"
+	"github.com/jubatus/jubatus-go/learner/replica/lifecycle"
 )
 
 // nodeRunner has the state of one execution of Run.
@@ -41,7 +41,7 @@ type nodeRunner struct {
 // had started.
 func (n *Node) Run(ctx context.Context) error {
 	n.logStartup()
-	n.useStateDirFromAgent(supervised.FromContext(ctx))
+	n.useStateDirFromAgent(statedir.FromContext(ctx))
 	r := &nodeRunner{Node: n, notifyServing: func() {}, stopWatchdog: func() {}}
 	if n.opts.Serving != nil {
 		r.notifyServing = sync.OnceFunc(n.opts.Serving)

@@ -5,8 +5,8 @@ import (
 	"sync/atomic"
 
 	"github.com/jubatus/jubatus-go/internal/wait"
-	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
+	"github.com/jubatus/jubatus-go/rpc/service"
 )
 
 // partialCopyDetector detects when the second owner of a row may have only a part of it.

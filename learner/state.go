@@ -5,16 +5,16 @@ import (
 	"errors"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
-	"github.com/jubatus/jubatus-go/learner/changes"
-	"github.com/jubatus/jubatus-go/learner/config"
-	"github.com/jubatus/jubatus-go/learner/durable"
+	"github.com/jubatus/jubatus-go/coord/records/changes"
+	"github.com/jubatus/jubatus-go/coord/records/manifest"
+	"github.com/jubatus/jubatus-go/learner/cluster/member"
+	"github.com/jubatus/jubatus-go/learner/cluster/mix"
+	"github.com/jubatus/jubatus-go/learner/disk/durable"
+	"github.com/jubatus/jubatus-go/learner/disk/replay"
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/internal/node/member"
-	"github.com/jubatus/jubatus-go/learner/internal/node/replay"
-	"github.com/jubatus/jubatus-go/learner/mix"
-	"github.com/jubatus/jubatus-go/learner/service"
+	"github.com/jubatus/jubatus-go/learner/engine/config"
 	"github.com/jubatus/jubatus-go/rpc"
+	"github.com/jubatus/jubatus-go/rpc/service"
 )
 
 // This file connects a node with its state directory, if it has one.

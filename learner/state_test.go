@@ -9,9 +9,9 @@ import (
 	"testing/synctest"
 
 	"github.com/jubatus/jubatus-go/internal/metrics"
-	"github.com/jubatus/jubatus-go/learner/internal/node/lifecycle"
-	"github.com/jubatus/jubatus-go/learner/service"
+	"github.com/jubatus/jubatus-go/learner/replica/lifecycle"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
+	"github.com/jubatus/jubatus-go/rpc/service"
 )
 
 // Until the model is restored, calls fail except for those about the server itself.

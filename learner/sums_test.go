@@ -6,8 +6,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/engine/config"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 

@@ -4,8 +4,8 @@ import (
 	"crypto/rand"
 	"sync/atomic"
 
-	"github.com/jubatus/jubatus-go/internal/cluster/versions"
-	"github.com/jubatus/jubatus-go/learner/service"
+	"github.com/jubatus/jubatus-go/coord/records/versions"
+	"github.com/jubatus/jubatus-go/rpc/service"
 )
 
 // changeCounters counts the updates since the process started. Package versions uses the counts to find out whether the

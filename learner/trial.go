@@ -6,17 +6,17 @@ import (
 	"sync"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
-	"github.com/jubatus/jubatus-go/internal/wallclock"
-	"github.com/jubatus/jubatus-go/internal/wire/positions"
-	"github.com/jubatus/jubatus-go/internal/wire/trial"
-	"github.com/jubatus/jubatus-go/learner/internal/base/waiting"
-	"github.com/jubatus/jubatus-go/learner/internal/node/capability"
-	"github.com/jubatus/jubatus-go/learner/internal/node/consumers"
-	"github.com/jubatus/jubatus-go/learner/internal/node/replica"
-	"github.com/jubatus/jubatus-go/learner/service"
+	"github.com/jubatus/jubatus-go/coord/records/manifest"
+	"github.com/jubatus/jubatus-go/internal/clock"
+	"github.com/jubatus/jubatus-go/learner/cluster/consumers"
+	"github.com/jubatus/jubatus-go/learner/feedback/waiting"
+	"github.com/jubatus/jubatus-go/learner/replica"
+	"github.com/jubatus/jubatus-go/learner/replica/capability"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
+	"github.com/jubatus/jubatus-go/rpc/service"
+	"github.com/jubatus/jubatus-go/rpc/wire/positions"
+	"github.com/jubatus/jubatus-go/rpc/wire/trial"
 )
 
 // trialHandlers executes the calls that carry a trial.Request, by which a proxy compares a model with its challenger.
@@ -204,7 +204,7 @@ func (s *epochStartCache) startOf(epoch uint64, now time.Time) time.Time {
 		s.epoch = epoch
 		s.began = manifest.Epoch{Number: epoch}.Began()
 	}
-	s.began = wallclock.Limit(s.began, now.Round(0))
+	s.began = clock.Limit(s.began, now.Round(0))
 	return s.began
 }
 

@@ -8,12 +8,12 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/jubatus/jubatus-go/internal/wire/optional"
-	"github.com/jubatus/jubatus-go/learner/datum"
-	"github.com/jubatus/jubatus-go/learner/internal/node/capability"
-	"github.com/jubatus/jubatus-go/learner/service"
+	"github.com/jubatus/jubatus-go/learner/replica/capability"
 	"github.com/jubatus/jubatus-go/rpc"
+	"github.com/jubatus/jubatus-go/rpc/datum"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
+	"github.com/jubatus/jubatus-go/rpc/service"
+	"github.com/jubatus/jubatus-go/rpc/wire/optional"
 )
 
 // emptyPredictionExplainer finds out why a model has no answer to a datum.

@@ -1,10 +1,10 @@
 package learner
 
 import (
-	"github.com/jubatus/jubatus-go/internal/cluster/supervised"
-	"github.com/jubatus/jubatus-go/learner/changes"
-	"github.com/jubatus/jubatus-go/learner/internal/node/unshared"
-	"github.com/jubatus/jubatus-go/learner/modelfile"
+	"github.com/jubatus/jubatus-go/coord/records/changes"
+	"github.com/jubatus/jubatus-go/internal/statedir"
+	"github.com/jubatus/jubatus-go/learner/cluster/unshared"
+	"github.com/jubatus/jubatus-go/learner/disk/modelfile"
 )
 
 // This file connects a node of a cluster with the unshared.Persister of the data that only this node has.
@@ -29,7 +29,7 @@ func (n *Node) newLocalOnlyDataPersister() *unshared.Persister {
 // useStateDirFromAgent makes the directory that the node's agent has provided the node's state directory, if the node
 // uses ZooKeeper and the directory is writable. state is nil if the node has no agent. The function must be called
 // before the node starts.
-func (n *Node) useStateDirFromAgent(state *supervised.State) {
+func (n *Node) useStateDirFromAgent(state *statedir.State) {
 	if state == nil || n.cluster == nil || !n.opts.Foreign {
 		return
 	}

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/jubatus/jubatus-go/learner/finite"
+	"github.com/jubatus/jubatus-go/learner/engine/finite"
 )
 
 // maxDroppedNames limits how many of the values that were dropped from a model are named in the log.

@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/procinfo"
-	"github.com/jubatus/jubatus-go/internal/wire/workload"
-	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
+	"github.com/jubatus/jubatus-go/rpc/service"
+	"github.com/jubatus/jubatus-go/rpc/wire/workload"
 )
 
 // This file measures the load of a server in a cluster. Proxies use the measurements to decide whether one server is

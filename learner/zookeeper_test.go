@@ -10,14 +10,14 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/internal/cluster/supervised"
-	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
-	"github.com/jubatus/jubatus-go/internal/testkit/disktest"
-	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
-	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
-	"github.com/jubatus/jubatus-go/learner/changes"
-	"github.com/jubatus/jubatus-go/learner/internal/node/unshared"
-	"github.com/jubatus/jubatus-go/learner/stat"
+	"github.com/jubatus/jubatus-go/coord/records/changes"
+	"github.com/jubatus/jubatus-go/integration/testkit/coordtest"
+	"github.com/jubatus/jubatus-go/integration/testkit/disktest"
+	"github.com/jubatus/jubatus-go/integration/testkit/goldentest"
+	"github.com/jubatus/jubatus-go/integration/testkit/nettest"
+	"github.com/jubatus/jubatus-go/internal/statedir"
+	"github.com/jubatus/jubatus-go/learner/cluster/unshared"
+	"github.com/jubatus/jubatus-go/learner/engines/stat"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
@@ -70,7 +70,7 @@ func (c *unmanagedCluster) prepare(port int) *running {
 func (c *unmanagedCluster) start(port int, dir string) *running {
 	r := c.prepare(port)
 	if dir != "" {
-		r.agentState = &supervised.State{Dir: dir}
+		r.agentState = &statedir.State{Dir: dir}
 	}
 	r.run(c.t)
 	r.waitActive(c.t, c.service)
@@ -197,7 +197,7 @@ func TestAgentStateOfAnotherConfiguration(t *testing.T) {
 		a.stop(t)
 		c.configure(`{"window_size": 5}`)
 
-		if err := c.prepare(1).Run(supervised.NewContext(t.Context(), *a.agentState)); err == nil {
+		if err := c.prepare(1).Run(statedir.NewContext(t.Context(), *a.agentState)); err == nil {
 			t.Error("the server has used the directory")
 		}
 		c.start(1, dir).expectSum(t, nil)

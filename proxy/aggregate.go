@@ -5,9 +5,9 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/jubatus/jubatus-go/learner/evaluation"
-	"github.com/jubatus/jubatus-go/learner/service"
+	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
+	"github.com/jubatus/jubatus-go/rpc/service"
 )
 
 // errNoResult is the error for a result that does not have the type required by

@@ -4,11 +4,11 @@ import (
 	"bytes"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/wire/positions"
-	"github.com/jubatus/jubatus-go/internal/wire/trial"
-	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
+	"github.com/jubatus/jubatus-go/rpc/service"
+	"github.com/jubatus/jubatus-go/rpc/wire/positions"
+	"github.com/jubatus/jubatus-go/rpc/wire/trial"
 )
 
 // discardedReply is a client that ignores its answer.

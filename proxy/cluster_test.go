@@ -3,8 +3,8 @@ package proxy
 import (
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
-	"github.com/jubatus/jubatus-go/internal/wire/outcome"
+	"github.com/jubatus/jubatus-go/integration/testkit/nettest"
+	"github.com/jubatus/jubatus-go/rpc/outcome"
 )
 
 // A client's name for a cluster never leads to another node of the coordination tree.

@@ -9,16 +9,16 @@ import (
 	"sync"
 	"time"
 
+	"github.com/jubatus/jubatus-go/coord/records/paired"
+	"github.com/jubatus/jubatus-go/coord/records/routes"
+	"github.com/jubatus/jubatus-go/coord/records/wanted"
 	"github.com/jubatus/jubatus-go/internal/activity"
-	"github.com/jubatus/jubatus-go/internal/cluster/paired"
-	"github.com/jubatus/jubatus-go/internal/cluster/routes"
-	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/metrics"
 	"github.com/jubatus/jubatus-go/internal/wait"
-	"github.com/jubatus/jubatus-go/internal/wire/outcome"
-	"github.com/jubatus/jubatus-go/internal/wire/trial"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
+	"github.com/jubatus/jubatus-go/rpc/outcome"
+	"github.com/jubatus/jubatus-go/rpc/wire/trial"
 )
 
 // modelComparison is this proxy's part in comparing a model with its challenger: it copies clients' calls to the model

@@ -4,7 +4,7 @@ import (
 	"math"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/wire/workload"
+	"github.com/jubatus/jubatus-go/rpc/wire/workload"
 )
 
 // This file decides whether the calls of a model are too many for one server.

@@ -6,10 +6,10 @@ import (
 	"syscall"
 
 	"github.com/jubatus/jubatus-go/internal/errno"
-	"github.com/jubatus/jubatus-go/internal/wire/outcome"
-	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
+	"github.com/jubatus/jubatus-go/rpc/outcome"
+	"github.com/jubatus/jubatus-go/rpc/service"
 )
 
 // Errors for clients. Scripts look for these texts.

@@ -4,7 +4,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/wire/workload"
+	"github.com/jubatus/jubatus-go/rpc/wire/workload"
 )
 
 // inFlightCalls tracks the calls that one server has yet to answer. Every call updates it twice, so it uses only

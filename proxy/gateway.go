@@ -4,17 +4,17 @@ import (
 	"context"
 	"slices"
 
-	"github.com/jubatus/jubatus-go/internal/access"
+	"github.com/jubatus/jubatus-go/coord/records/routes"
 	"github.com/jubatus/jubatus-go/internal/activity"
-	"github.com/jubatus/jubatus-go/internal/cluster/routes"
-	"github.com/jubatus/jubatus-go/internal/wire/attemptid"
-	"github.com/jubatus/jubatus-go/internal/wire/outcome"
-	"github.com/jubatus/jubatus-go/internal/wire/positions"
-	"github.com/jubatus/jubatus-go/internal/wire/redact"
-	"github.com/jubatus/jubatus-go/internal/wire/workload"
-	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
+	"github.com/jubatus/jubatus-go/rpc/access"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
+	"github.com/jubatus/jubatus-go/rpc/outcome"
+	"github.com/jubatus/jubatus-go/rpc/service"
+	"github.com/jubatus/jubatus-go/rpc/wire/attemptid"
+	"github.com/jubatus/jubatus-go/rpc/wire/positions"
+	"github.com/jubatus/jubatus-go/rpc/wire/redact"
+	"github.com/jubatus/jubatus-go/rpc/wire/workload"
 )
 
 // This file has the parts that only a gateway needs. A gateway is a proxy for all types, which finds the type of a call

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
+	"github.com/jubatus/jubatus-go/integration/testkit/nettest"
 )
 
 // A server with --timeout 1 may be closing a connection that has been idle for almost a second.

@@ -6,9 +6,9 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
-	"github.com/jubatus/jubatus-go/internal/wire/issuer"
-	"github.com/jubatus/jubatus-go/internal/wire/outcome"
+	"github.com/jubatus/jubatus-go/coord/records/manifest"
+	"github.com/jubatus/jubatus-go/rpc/outcome"
+	"github.com/jubatus/jubatus-go/rpc/wire/issuer"
 )
 
 // issuedKey has the length of the keys that servers make.

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/monotonic"
+	"github.com/jubatus/jubatus-go/internal/clock/monotonic"
 	"github.com/jubatus/jubatus-go/internal/wait"
-	"github.com/jubatus/jubatus-go/internal/wire/workload"
 	"github.com/jubatus/jubatus-go/rpc"
+	"github.com/jubatus/jubatus-go/rpc/wire/workload"
 )
 
 // This file chooses the learning server, the one server that gets all examples of a model with recommended settings.

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/learner/service"
+	"github.com/jubatus/jubatus-go/rpc/service"
 )
 
 // A call that a server did not execute because it is leaving is executed by

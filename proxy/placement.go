@@ -4,9 +4,9 @@ import (
 	"context"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
-	"github.com/jubatus/jubatus-go/learner/service"
+	"github.com/jubatus/jubatus-go/coord/records/manifest"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
+	"github.com/jubatus/jubatus-go/rpc/service"
 )
 
 // A cluster's manifest lists its members, and has the hash ring that assigns keys to them. A proxy gets the manifest

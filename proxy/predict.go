@@ -5,9 +5,9 @@ import (
 	"context"
 	"sync/atomic"
 
-	"github.com/jubatus/jubatus-go/internal/wire/attemptid"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
+	"github.com/jubatus/jubatus-go/rpc/wire/attemptid"
 )
 
 // A server stores each prediction until its label arrives. This file discards the duplicates that hedges and retries

@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/cluster/health"
-	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
-	"github.com/jubatus/jubatus-go/internal/wire/outcome"
+	"github.com/jubatus/jubatus-go/coord/records/health"
+	"github.com/jubatus/jubatus-go/coord/records/manifest"
+	"github.com/jubatus/jubatus-go/rpc/outcome"
 )
 
 // An update of a row is executed once by two servers, which are its present owners unless one of these cannot execute it.

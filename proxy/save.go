@@ -4,10 +4,10 @@ import (
 	"context"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/cluster/saverecord"
-	"github.com/jubatus/jubatus-go/internal/wire/optional"
+	"github.com/jubatus/jubatus-go/coord/records/saverecord"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
+	"github.com/jubatus/jubatus-go/rpc/wire/optional"
 )
 
 // numberSaveAndRequestMix prepares r, a call of save, for the given cluster. It adds to the params a number that marks

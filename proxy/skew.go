@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/wire/optional"
 	"github.com/jubatus/jubatus-go/rpc"
+	"github.com/jubatus/jubatus-go/rpc/wire/optional"
 )
 
 // A column's skew is a warning that its values in queries differ from those in the examples. Any server can list the

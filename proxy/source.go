@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/wire/workload"
-	"github.com/jubatus/jubatus-go/learner/service"
+	"github.com/jubatus/jubatus-go/rpc/service"
+	"github.com/jubatus/jubatus-go/rpc/wire/workload"
 )
 
 // This file keeps the updates of each source on one server. A source is a client's connection, whose updates may have an

@@ -9,10 +9,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
+	"github.com/jubatus/jubatus-go/integration/testkit/nettest"
 	"github.com/jubatus/jubatus-go/internal/wait"
-	"github.com/jubatus/jubatus-go/internal/wire/workload"
 	"github.com/jubatus/jubatus-go/rpc"
+	"github.com/jubatus/jubatus-go/rpc/wire/workload"
 )
 
 // serversInTurn lets c call the methods in turn for some time, with window calls in flight. It returns the servers that

@@ -8,7 +8,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/wait"
-	"github.com/jubatus/jubatus-go/internal/wire/standing"
+	"github.com/jubatus/jubatus-go/rpc/wire/standing"
 )
 
 const (

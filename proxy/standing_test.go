@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
-	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
-	"github.com/jubatus/jubatus-go/internal/wire/standing"
+	"github.com/jubatus/jubatus-go/integration/testkit/coordtest"
+	"github.com/jubatus/jubatus-go/integration/testkit/nettest"
+	"github.com/jubatus/jubatus-go/rpc/wire/standing"
 )
 
 // validSession is a coordinator whose session outlasts a partition, as a real one does for several seconds.

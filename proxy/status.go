@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/procinfo"
-	"github.com/jubatus/jubatus-go/internal/token"
-	"github.com/jubatus/jubatus-go/internal/wire"
 	"github.com/jubatus/jubatus-go/rpc"
+	"github.com/jubatus/jubatus-go/rpc/access/token"
+	"github.com/jubatus/jubatus-go/rpc/wire"
 )
 
 // handleProxyStatus serves the RPC method get_proxy_status, which returns the proxy's options and counters. It ignores

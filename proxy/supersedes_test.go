@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	"github.com/jubatus/jubatus-go/coord/records/manifest"
 )
 
 // The roster gets an owner's new address only when its earlier session has ended, after the ring's last version.

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/cluster/health"
+	"github.com/jubatus/jubatus-go/coord/records/health"
 	"github.com/jubatus/jubatus-go/internal/daemon"
-	"github.com/jubatus/jubatus-go/learner/service"
+	"github.com/jubatus/jubatus-go/rpc/service"
 )
 
 // A server that has withdrawn, that is, unregistered itself because of a fault, still accepts connections and may

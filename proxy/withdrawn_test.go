@@ -6,10 +6,10 @@ import (
 	"testing/synctest"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/internal/cluster/health"
-	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
-	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
-	"github.com/jubatus/jubatus-go/internal/wire/outcome"
+	"github.com/jubatus/jubatus-go/coord/records/health"
+	"github.com/jubatus/jubatus-go/integration/testkit/coordtest"
+	"github.com/jubatus/jubatus-go/integration/testkit/nettest"
+	"github.com/jubatus/jubatus-go/rpc/outcome"
 )
 
 // A proxy avoids a server while its report says that it has withdrawn, and only while it would learn of its return.

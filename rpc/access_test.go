@@ -15,11 +15,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/access"
-	"github.com/jubatus/jubatus-go/internal/cert"
-	"github.com/jubatus/jubatus-go/internal/role"
-	"github.com/jubatus/jubatus-go/internal/testkit/certtest"
-	"github.com/jubatus/jubatus-go/internal/testkit/need"
+	"github.com/jubatus/jubatus-go/integration/testkit/certtest"
+	"github.com/jubatus/jubatus-go/integration/testkit/need"
+	"github.com/jubatus/jubatus-go/rpc/access"
+	"github.com/jubatus/jubatus-go/rpc/access/cert"
+	"github.com/jubatus/jubatus-go/rpc/access/role"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 

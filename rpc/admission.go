@@ -3,8 +3,8 @@ package rpc
 import (
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/overload"
-	"github.com/jubatus/jubatus-go/internal/role"
+	"github.com/jubatus/jubatus-go/rpc/access/role"
+	"github.com/jubatus/jubatus-go/rpc/limits/overload"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 

@@ -3,7 +3,7 @@ package rpc
 import (
 	"math"
 
-	"github.com/jubatus/jubatus-go/internal/role"
+	"github.com/jubatus/jubatus-go/rpc/access/role"
 )
 
 // attachedBody holds the last bytes of a call's result, which are sent without being copied; see Request.Attach.

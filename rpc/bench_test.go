@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/budget"
+	"github.com/jubatus/jubatus-go/rpc/limits/budget"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 

@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/role"
+	"github.com/jubatus/jubatus-go/rpc/access/role"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 

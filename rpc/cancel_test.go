@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/access"
-	"github.com/jubatus/jubatus-go/internal/role"
+	"github.com/jubatus/jubatus-go/rpc/access"
+	"github.com/jubatus/jubatus-go/rpc/access/role"
 )
 
 // outcomes receives the errors of calls.

@@ -6,8 +6,8 @@ import (
 	"net"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/budget"
 	"github.com/jubatus/jubatus-go/internal/wait"
+	"github.com/jubatus/jubatus-go/rpc/limits/budget"
 )
 
 // ClientOptions configure a Client. The zero value works.

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/budget"
 	"github.com/jubatus/jubatus-go/rpc/internal/sock"
+	"github.com/jubatus/jubatus-go/rpc/limits/budget"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 

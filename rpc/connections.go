@@ -9,9 +9,9 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/access"
-	"github.com/jubatus/jubatus-go/internal/budget"
-	"github.com/jubatus/jubatus-go/internal/wire/outcome"
+	"github.com/jubatus/jubatus-go/rpc/access"
+	"github.com/jubatus/jubatus-go/rpc/limits/budget"
+	"github.com/jubatus/jubatus-go/rpc/outcome"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 	"runtime"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/cert"
+	"github.com/jubatus/jubatus-go/rpc/access/cert"
 	"github.com/jubatus/jubatus-go/rpc/internal/sock"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )

@@ -5,7 +5,7 @@ import (
 	"io"
 	"testing"
 
-	_ "github.com/jubatus/jubatus-go/internal/testkit/seeded"
+	_ "github.com/jubatus/jubatus-go/integration/testkit/seeded"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 	"pgregory.net/rapid"
 )

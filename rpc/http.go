@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/cert"
+	"github.com/jubatus/jubatus-go/rpc/access/cert"
 )
 
 // HandleHTTP makes the server answer HTTP on its port, too: h serves the connections whose first byte is a letter.

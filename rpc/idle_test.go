@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/idle"
+	"github.com/jubatus/jubatus-go/rpc/limits/idle"
 )
 
 // distantConn is a connection with a delay in each direction.

@@ -6,7 +6,7 @@ import (
 	"errors"
 	"io"
 
-	"github.com/jubatus/jubatus-go/internal/budget"
+	"github.com/jubatus/jubatus-go/rpc/limits/budget"
 )
 
 // Sizes of buffers. They start small, since most connections are idle, grow with

@@ -5,8 +5,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/idle"
 	"github.com/jubatus/jubatus-go/internal/wait"
+	"github.com/jubatus/jubatus-go/rpc/limits/idle"
 )
 
 // PoolOptions configure a Pool. The zero value works.

@@ -3,7 +3,7 @@ package rpc
 import (
 	"context"
 
-	"github.com/jubatus/jubatus-go/internal/role"
+	"github.com/jubatus/jubatus-go/rpc/access/role"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 

@@ -6,9 +6,9 @@ import (
 	"net"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/access"
-	"github.com/jubatus/jubatus-go/internal/cert"
-	"github.com/jubatus/jubatus-go/internal/role"
+	"github.com/jubatus/jubatus-go/rpc/access"
+	"github.com/jubatus/jubatus-go/rpc/access/cert"
+	"github.com/jubatus/jubatus-go/rpc/access/role"
 )
 
 func TestProbeNeedsAnyRole(t *testing.T) {

@@ -6,10 +6,10 @@ import (
 	"os"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/budget"
-	"github.com/jubatus/jubatus-go/internal/idle"
-	"github.com/jubatus/jubatus-go/internal/role"
+	"github.com/jubatus/jubatus-go/rpc/access/role"
 	"github.com/jubatus/jubatus-go/rpc/internal/sock"
+	"github.com/jubatus/jubatus-go/rpc/limits/budget"
+	"github.com/jubatus/jubatus-go/rpc/limits/idle"
 )
 
 const (

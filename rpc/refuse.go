@@ -5,9 +5,9 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/jubatus/jubatus-go/internal/budget"
-	"github.com/jubatus/jubatus-go/internal/role"
-	"github.com/jubatus/jubatus-go/internal/wire/outcome"
+	"github.com/jubatus/jubatus-go/rpc/access/role"
+	"github.com/jubatus/jubatus-go/rpc/limits/budget"
+	"github.com/jubatus/jubatus-go/rpc/outcome"
 )
 
 // maxFrame returns the upper limit for the size of a message in bytes. Nodes of the cluster may send that much, whereas

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/goal"
+	"github.com/jubatus/jubatus-go/integration/testkit/goal"
 )
 
 // Requests that have been received but not read when the server stops are

@@ -9,9 +9,9 @@ import (
 	"net"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/role"
-	"github.com/jubatus/jubatus-go/internal/wire/outcome"
+	"github.com/jubatus/jubatus-go/rpc/access/role"
 	"github.com/jubatus/jubatus-go/rpc/internal/sock"
+	"github.com/jubatus/jubatus-go/rpc/outcome"
 )
 
 // This file decides which calls execute, and for how long. A "thread" here is a slot for one executing call, not a

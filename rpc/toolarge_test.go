@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/budget"
+	"github.com/jubatus/jubatus-go/rpc/limits/budget"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/need"
-	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
+	"github.com/jubatus/jubatus-go/integration/testkit/need"
+	"github.com/jubatus/jubatus-go/integration/testkit/porttest"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 

@@ -8,16 +8,16 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/internal/access"
 	"github.com/jubatus/jubatus-go/internal/activity"
-	"github.com/jubatus/jubatus-go/internal/cluster/firewall"
-	"github.com/jubatus/jubatus-go/internal/cluster/supervised"
 	"github.com/jubatus/jubatus-go/internal/daemon"
-	"github.com/jubatus/jubatus-go/internal/role"
+	"github.com/jubatus/jubatus-go/internal/statedir"
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/rpc"
+	"github.com/jubatus/jubatus-go/rpc/access"
+	"github.com/jubatus/jubatus-go/rpc/access/role"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 	"github.com/jubatus/jubatus-go/rpc/web/overview"
+	"github.com/jubatus/jubatus-go/visor/firewall"
 )
 
 const (
@@ -35,7 +35,7 @@ const (
 // roles has the role that each of the agent's own methods requires.
 var roles = map[string]role.Role{
 	MethodStart: role.Admin, MethodStop: role.Admin, MethodStopServer: role.Admin, MethodRestartServer: role.Admin,
-	MethodList: role.Read, overview.Method: role.Read, supervised.MethodCheck: role.Read,
+	MethodList: role.Read, overview.Method: role.Read, statedir.MethodCheck: role.Read,
 }
 
 // roleRequiredFor returns the role that a caller of method needs. Unlisted methods are reserved for other nodes of the
@@ -94,7 +94,7 @@ func (a *Agent) newRPCServer() *rpc.Server {
 		}
 		return out, nil
 	})
-	s.Handle(supervised.MethodCheck, a.handleCheckStateDirectories)
+	s.Handle(statedir.MethodCheck, a.handleCheckStateDirectories)
 	if a.Wanted != nil {
 		firewall.Checker{Self: a.identity(), Certs: a.Access.Certs}.Handle(s, a.withIdlePortsReserved)
 	}

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
+	"github.com/jubatus/jubatus-go/coord/records/wanted"
 )
 
 // The options of "jubatus up" also apply to the servers of jubactl, and to adopted ones.

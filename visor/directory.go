@@ -10,9 +10,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/cluster/supervised"
-	"github.com/jubatus/jubatus-go/internal/retention"
-	"github.com/jubatus/jubatus-go/learner/saves"
+	"github.com/jubatus/jubatus-go/internal/files/retention"
+	"github.com/jubatus/jubatus-go/internal/statedir"
+	"github.com/jubatus/jubatus-go/learner/disk/saves"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -42,7 +42,7 @@ func (a *Agent) assignStateDirectory(c *child, now time.Time) {
 		since = c.Started
 	}
 	name := c.id() + "_" + since.UTC().Format("20060102T150405.000000") + assignedDirSuffix
-	c.Directory = &supervised.State{Dir: filepath.Join(a.stateDirsFolder(), c.Type+"_"+c.Name, name), Since: since}
+	c.Directory = &statedir.State{Dir: filepath.Join(a.stateDirsFolder(), c.Type+"_"+c.Name, name), Since: since}
 }
 
 // releaseStateDirectory deletes the state directory of c if its server has stopped properly, and so has shared or saved
@@ -96,7 +96,7 @@ func (a *Agent) deleteInBackground(remove func() error) {
 	})
 }
 
-// handleCheckStateDirectories serves the RPC method supervised.MethodCheck. Its result says why servers could not use
+// handleCheckStateDirectories serves the RPC method statedir.MethodCheck. Its result says why servers could not use
 // their state directories, or is empty. Any goroutine may call it.
 func (a *Agent) handleCheckStateDirectories(_ context.Context, _ *rpc.Request, out []byte) ([]byte, error) {
 	problem := ""
@@ -111,7 +111,7 @@ func (a *Agent) checkStateDirectories() error {
 	if parseCoordinationAddress(a.Where).Embedded {
 		return nil
 	}
-	if err := supervised.Prepare(a.stateDirsFolder()); err != nil {
+	if err := statedir.Prepare(a.stateDirsFolder()); err != nil {
 		return err
 	}
 	return saves.CheckSpace(a.stateDirsFolder(), 0)

@@ -10,9 +10,9 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/cluster/supervised"
 	"github.com/jubatus/jubatus-go/internal/files"
-	"github.com/jubatus/jubatus-go/internal/retention"
+	"github.com/jubatus/jubatus-go/internal/files/retention"
+	"github.com/jubatus/jubatus-go/internal/statedir"
 )
 
 // directory returns the state directory that the only child has got.
@@ -23,7 +23,7 @@ func (m *machine) directory() string {
 			m.Setenv(name, value)
 		}
 	}
-	state, ok := supervised.FromEnvironment()
+	state, ok := statedir.FromEnvironment()
 	if !ok {
 		m.Fatal("the server has no state directory")
 	}
@@ -34,7 +34,7 @@ func TestDirectoryLastsFromStartToStop(t *testing.T) {
 	m := newMachine(t, settings{})
 	m.start("kept", 1)
 	first := m.directory()
-	if err := supervised.Prepare(first); err != nil {
+	if err := statedir.Prepare(first); err != nil {
 		t.Fatal(err)
 	}
 

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/jubatus/jubatus-go/internal/cluster/firewall"
 	"github.com/jubatus/jubatus-go/internal/daemon"
+	"github.com/jubatus/jubatus-go/visor/firewall"
 )
 
 // withIdlePortsReserved implements firewall.Reserve: it listens on the unused ports for servers while the function

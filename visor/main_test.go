@@ -20,9 +20,9 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
-	"github.com/jubatus/jubatus-go/internal/testkit/envtest"
-	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+	"github.com/jubatus/jubatus-go/integration/testkit/coordtest"
+	"github.com/jubatus/jubatus-go/integration/testkit/envtest"
+	"github.com/jubatus/jubatus-go/integration/testkit/poll"
 )
 
 // agentVariable makes the test binary an agent, with these settings.

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/cluster/supervised"
-	"github.com/jubatus/jubatus-go/internal/wallclock"
+	"github.com/jubatus/jubatus-go/internal/clock"
+	"github.com/jubatus/jubatus-go/internal/statedir"
 )
 
 const (
@@ -86,7 +86,7 @@ type child struct {
 	Leaves bool `json:"-"`
 
 	// Directory is the server's state directory. It is nil unless the agent has assigned one.
-	Directory *supervised.State `json:"directory,omitempty"`
+	Directory *statedir.State `json:"directory,omitempty"`
 
 	// EndedCleanly is set if the last process has exited with status 0.
 	EndedCleanly bool `json:"-"`
@@ -482,9 +482,9 @@ func (p *childScheduler) adopt(c *child, alive bool, now time.Time) []childActio
 // makeTimesMonotonic converts the wall-clock times that c has from a state file to monotonic times. Times in the future
 // are replaced by now, because the wall clock may have been ahead when they were written.
 func (c *child) makeTimesMonotonic(now time.Time) {
-	c.Started = wallclock.Anchor(c.Started, now)
+	c.Started = clock.Anchor(c.Started, now)
 	for i, t := range c.Crashes {
-		c.Crashes[i] = wallclock.Anchor(t, now)
+		c.Crashes[i] = clock.Anchor(t, now)
 	}
 }
 

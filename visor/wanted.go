@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
+	"github.com/jubatus/jubatus-go/coord/records/wanted"
 )
 
 // reconcilerAdapter adapts an Agent to the interface that its wanted.Reconciler drives. Any goroutine may call its

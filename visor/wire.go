@@ -5,8 +5,8 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/wire/plain"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
+	"github.com/jubatus/jubatus-go/rpc/mpack/plain"
 )
 
 // The RPC methods of an agent. The original C++ agent only has start and stop, and

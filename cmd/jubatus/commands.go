@@ -9,10 +9,12 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/coordination"
 	"github.com/jubatus/jubatus-go/cmd/internal/commands/bench"
 	"github.com/jubatus/jubatus-go/cmd/internal/commands/call"
 	"github.com/jubatus/jubatus-go/cmd/internal/commands/cluster"
 	"github.com/jubatus/jubatus-go/cmd/internal/commands/completion"
+	"github.com/jubatus/jubatus-go/cmd/internal/commands/config"
 	"github.com/jubatus/jubatus-go/cmd/internal/commands/demo"
 	"github.com/jubatus/jubatus-go/cmd/internal/commands/dump"
 	"github.com/jubatus/jubatus-go/cmd/internal/commands/health"
@@ -23,14 +25,12 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/commands/notations"
 	"github.com/jubatus/jubatus-go/cmd/internal/commands/predict"
 	"github.com/jubatus/jubatus-go/cmd/internal/commands/serve"
-	"github.com/jubatus/jubatus-go/cmd/internal/commands/starter"
 	"github.com/jubatus/jubatus-go/cmd/internal/commands/status"
 	"github.com/jubatus/jubatus-go/cmd/internal/commands/top"
 	"github.com/jubatus/jubatus-go/cmd/internal/commands/up"
-	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
 	"github.com/jubatus/jubatus-go/cmd/internal/programs"
 	"github.com/jubatus/jubatus-go/learner/engines"
-	"github.com/jubatus/jubatus-go/learner/service"
+	"github.com/jubatus/jubatus-go/rpc/service"
 )
 
 // Categories of commands in the help text.
@@ -70,7 +70,7 @@ func registerCommands(called func(name string) string, stdout, stderr io.Writer)
 		return jubactl.Run(coordination.Tool{Called: called, Stdout: stdout, Stderr: stderr}, args)
 	})
 	r.addProgram("jubaconv", categoryOriginal, "convert JSON to a datum or a feature vector", func(_ string, args []string) int {
-		return jubaconv(args, stdout, stderr)
+		return runJubaconv(args, stdout, stderr)
 	})
 	r.addProgram("jubadump", categoryOriginal, "print a model file as JSON", func(_ string, args []string) int {
 		return dump.Run(args, stdout, stderr)
@@ -84,7 +84,7 @@ func registerCommands(called func(name string) string, stdout, stderr io.Writer)
 	r.add(categoryClusters, cluster.Command(func(args []string) int {
 		return jubactl.Run(coordination.Tool{Called: "jubatus cluster", Stdout: stdout, Stderr: stderr}, args)
 	}))
-	r.add(categoryTools, starter.Command())
+	r.add(categoryTools, config.Command())
 	r.add(categoryTools, call.Command())
 	r.add(categoryClusters, top.Command())
 	r.add(categoryTools, health.Command())

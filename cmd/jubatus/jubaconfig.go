@@ -10,14 +10,14 @@ import (
 	"os/signal"
 	"syscall"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
-	"github.com/jubatus/jubatus-go/cmd/internal/logging"
-	"github.com/jubatus/jubatus-go/cmd/internal/option"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/coordination"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/logging"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/option"
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/coord/records/wanted"
 	"github.com/jubatus/jubatus-go/internal/activity"
-	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
-	"github.com/jubatus/jubatus-go/learner/config"
-	"github.com/jubatus/jubatus-go/learner/newmodel"
+	"github.com/jubatus/jubatus-go/learner/disk/newmodel"
+	"github.com/jubatus/jubatus-go/learner/engine/config"
 )
 
 // configTool is one execution of jubaconfig.

@@ -4,12 +4,12 @@ import (
 	"io"
 	"os"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/option"
-	"github.com/jubatus/jubatus-go/learner/fv/conv"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/option"
+	"github.com/jubatus/jubatus-go/cmd/internal/commands/jubaconv"
 )
 
-// jubaconv runs the program jubaconv.
-func jubaconv(args []string, stdout, stderr io.Writer) int {
+// runJubaconv runs the program jubaconv.
+func runJubaconv(args []string, stdout, stderr io.Writer) int {
 	o := option.New("jubaconv")
 	input := o.String("input-format", 'i', "input format (json/datum)", "json", "json", "datum")
 	output := o.String("output-format", 'o', "output format (json/datum/fv)", "fv", "json", "datum", "fv")
@@ -18,5 +18,5 @@ func jubaconv(args []string, stdout, stderr io.Writer) int {
 		return o.Explain(stderr, err)
 	}
 	o.WarnOfIgnored(stderr)
-	return conv.Run(conv.Options{Input: *input, Output: *output, Config: *config}, os.Stdin, stdout, stderr)
+	return jubaconv.Run(jubaconv.Options{Input: *input, Output: *output, Config: *config}, os.Stdin, stdout, stderr)
 }

@@ -10,7 +10,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/command"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/command"
 )
 
 // linkCommand returns the command "link". It creates symbolic links to this program that are named like the original

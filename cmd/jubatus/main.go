@@ -11,9 +11,9 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/command"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/command"
 	"github.com/jubatus/jubatus-go/cmd/internal/programs"
-	"github.com/jubatus/jubatus-go/coord/member"
+	"github.com/jubatus/jubatus-go/coord/ensemble"
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/shell"
 	"github.com/jubatus/jubatus-go/internal/version"
@@ -22,8 +22,8 @@ import (
 func main() {
 	programs.LimitMemory()
 
-	// member.Main returns at once, unless this process was started to run an etcd member.
-	member.Main()
+	// ensemble.Main returns at once, unless this process was started to run an etcd member.
+	ensemble.Main()
 	os.Exit(run(os.Args, os.Stdout, os.Stderr))
 }
 

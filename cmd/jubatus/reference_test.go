@@ -9,7 +9,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/pagetest"
+	"github.com/jubatus/jubatus-go/integration/testkit/pagetest"
 )
 
 // docs/options.md has the help text of every command. The classifier's server and proxy stand for those of all engines.

@@ -1,5 +1,5 @@
 // Package etcd implements coord.Coordinator with an etcd ensemble, which may be
-// one that Jubatus hosts (package coord/member) or any other.
+// one that Jubatus hosts (package coord/ensemble) or any other.
 //
 // # The tree
 //
@@ -52,8 +52,8 @@ import (
 	"google.golang.org/grpc/connectivity"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/internal/notify"
+	"github.com/jubatus/jubatus-go/rpc/access/cert"
 )
 
 // Config configures a Client.

@@ -12,7 +12,7 @@ import (
 
 	"google.golang.org/grpc"
 
-	"github.com/jubatus/jubatus-go/internal/cert"
+	"github.com/jubatus/jubatus-go/rpc/access/cert"
 )
 
 // Dialer returns a function that connects to members, with TLS if there are

@@ -17,7 +17,7 @@ import (
 )
 
 // Keys in which an ensemble that Jubatus hosts describes itself. Package
-// coord/member writes them.
+// coord/ensemble writes them.
 const (
 	EnsembleKeys = ownPrefix + "/ensemble/"
 	MembersKey   = EnsembleKeys + "wanted"    // the members' slots, host:port[/peerport], separated by commas

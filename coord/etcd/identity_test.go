@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/internal/testkit/need"
-	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+	"github.com/jubatus/jubatus-go/integration/testkit/need"
+	"github.com/jubatus/jubatus-go/integration/testkit/poll"
 )
 
 // A client neither draws ids from another ensemble that answers at its

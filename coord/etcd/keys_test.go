@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
-	_ "github.com/jubatus/jubatus-go/internal/testkit/seeded"
+	_ "github.com/jubatus/jubatus-go/integration/testkit/seeded"
 )
 
 func TestKeys(t *testing.T) {

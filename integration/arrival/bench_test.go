@@ -7,9 +7,9 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
-	"github.com/jubatus/jubatus-go/learner/datum"
+	"github.com/jubatus/jubatus-go/integration/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/learner/engines"
+	"github.com/jubatus/jubatus-go/rpc/datum"
 )
 
 // tableCalls returns the arguments of train for some rows, each with ten more numbers and five more categories.

@@ -11,9 +11,9 @@ import (
 	"strconv"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/need"
-	"github.com/jubatus/jubatus-go/learner/datum"
+	"github.com/jubatus/jubatus-go/integration/testkit/need"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/rpc/datum"
 )
 
 var sweep = flag.Bool("sweep", false, "run all cases of TestLabelByLabel")

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/need"
+	"github.com/jubatus/jubatus-go/integration/testkit/need"
 )
 
 var seeds = flag.Uint64("seeds", 1, "the number of tables of each kind in TestOrders")

@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/integration/internal/harness"
-	"github.com/jubatus/jubatus-go/internal/testkit/goal"
-	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
-	"github.com/jubatus/jubatus-go/internal/testkit/tabletest"
-	"github.com/jubatus/jubatus-go/internal/testkit/visittest"
+	"github.com/jubatus/jubatus-go/integration/testkit/goal"
+	"github.com/jubatus/jubatus-go/integration/testkit/porttest"
+	"github.com/jubatus/jubatus-go/integration/testkit/tabletest"
+	"github.com/jubatus/jubatus-go/integration/testkit/visittest"
 	goclient "github.com/jubatus/jubatus-go/rpc/client"
 )
 

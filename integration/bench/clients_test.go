@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/integration/internal/harness"
-	"github.com/jubatus/jubatus-go/internal/testkit/goal"
+	"github.com/jubatus/jubatus-go/integration/testkit/goal"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 

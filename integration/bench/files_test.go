@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/integration/internal/harness"
-	"github.com/jubatus/jubatus-go/internal/testkit/goal"
+	"github.com/jubatus/jubatus-go/integration/testkit/goal"
 )
 
 // Ten times the rows take at most twelve times the CPU time, and predict needs little memory for a file of 1 GB.

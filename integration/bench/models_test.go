@@ -21,11 +21,11 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/jubatus/jubatus-go/integration/internal/harness"
-	"github.com/jubatus/jubatus-go/internal/cert"
-	"github.com/jubatus/jubatus-go/internal/testkit/goal"
-	"github.com/jubatus/jubatus-go/internal/testkit/need"
-	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
+	"github.com/jubatus/jubatus-go/integration/testkit/goal"
+	"github.com/jubatus/jubatus-go/integration/testkit/need"
+	"github.com/jubatus/jubatus-go/integration/testkit/porttest"
 	"github.com/jubatus/jubatus-go/internal/wait"
+	"github.com/jubatus/jubatus-go/rpc/access/cert"
 )
 
 var manyModels = flag.Int("models", 300, "the larger number of models in BenchmarkGoalManyModels")

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/integration/internal/harness"
-	"github.com/jubatus/jubatus-go/internal/testkit/goal"
+	"github.com/jubatus/jubatus-go/integration/testkit/goal"
 )
 
 // Pages cost a server little, however many are open.

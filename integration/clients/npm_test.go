@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/integration/internal/harness"
-	"github.com/jubatus/jubatus-go/internal/testkit/need"
+	"github.com/jubatus/jubatus-go/integration/testkit/need"
 )
 
 // earlierNode returns a Node.js that can load the original's client. The current one refuses the URLs of its schemas.

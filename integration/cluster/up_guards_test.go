@@ -11,12 +11,12 @@ import (
 	"syscall"
 	"testing"
 
-	ensemble "github.com/jubatus/jubatus-go/coord/member"
+	ensemble "github.com/jubatus/jubatus-go/coord/ensemble"
 	"github.com/jubatus/jubatus-go/integration/internal/harness"
-	"github.com/jubatus/jubatus-go/internal/cert"
-	"github.com/jubatus/jubatus-go/internal/testkit/need"
-	"github.com/jubatus/jubatus-go/internal/testkit/poll"
-	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
+	"github.com/jubatus/jubatus-go/integration/testkit/need"
+	"github.com/jubatus/jubatus-go/integration/testkit/poll"
+	"github.com/jubatus/jubatus-go/integration/testkit/porttest"
+	"github.com/jubatus/jubatus-go/rpc/access/cert"
 )
 
 // No command takes from a cluster what it needs, and a machine that is copied or removed says so.

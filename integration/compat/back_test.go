@@ -10,8 +10,8 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
-	"github.com/jubatus/jubatus-go/learner/service"
+	"github.com/jubatus/jubatus-go/integration/testkit/porttest"
+	"github.com/jubatus/jubatus-go/rpc/service"
 )
 
 // The latest release opens each model file. It gives the same answers with a state directory, or refuses that as a later

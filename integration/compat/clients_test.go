@@ -12,7 +12,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/need"
+	"github.com/jubatus/jubatus-go/integration/testkit/need"
 )
 
 // The names of files in the fixture "clients".

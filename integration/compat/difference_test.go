@@ -7,7 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/rounding"
+	"github.com/jubatus/jubatus-go/integration/testkit/rounding"
 )
 
 // difference compares a recorded result with a present one.

@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/learner"
-	"github.com/jubatus/jubatus-go/learner/finite"
-	"github.com/jubatus/jubatus-go/learner/modelfile"
+	"github.com/jubatus/jubatus-go/learner/disk/modelfile"
+	"github.com/jubatus/jubatus-go/learner/engine/finite"
 )
 
 // The release of format 1 learned from any number. Each model in the fixture has learned

@@ -9,8 +9,8 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/need"
-	"github.com/jubatus/jubatus-go/internal/testkit/programtest"
+	"github.com/jubatus/jubatus-go/integration/testkit/need"
+	"github.com/jubatus/jubatus-go/integration/testkit/programtest"
 )
 
 // latest is the latest release. A running cluster can be upgraded from it, and what its user docs show must keep working.

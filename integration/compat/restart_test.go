@@ -10,10 +10,10 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/need"
-	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
-	"github.com/jubatus/jubatus-go/internal/testkit/zktest"
-	"github.com/jubatus/jubatus-go/learner/service"
+	"github.com/jubatus/jubatus-go/integration/testkit/need"
+	"github.com/jubatus/jubatus-go/integration/testkit/porttest"
+	"github.com/jubatus/jubatus-go/integration/testkit/zktest"
+	"github.com/jubatus/jubatus-go/rpc/service"
 )
 
 // Servers that their agents restart keep every acknowledged update, also in the restart that upgrades them.

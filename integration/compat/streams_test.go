@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/wire/positions"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
+	"github.com/jubatus/jubatus-go/rpc/wire/positions"
 )
 
 func lastCheckpoint(t testing.TB, dir string) string {

@@ -4,7 +4,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
+	"github.com/jubatus/jubatus-go/integration/testkit/porttest"
 )
 
 // Anomaly detectors of the latest release and of the working tree copy the model from each other, both lead a MIX, and they

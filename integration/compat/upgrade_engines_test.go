@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
+	"github.com/jubatus/jubatus-go/integration/testkit/porttest"
 )
 
 // startBesideRelease starts a cluster with a server of the latest release and one of the working tree.

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/docs"
-	"github.com/jubatus/jubatus-go/internal/testkit/need"
-	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
+	"github.com/jubatus/jubatus-go/integration/testkit/need"
+	"github.com/jubatus/jubatus-go/integration/testkit/porttest"
 )
 
 // earlierItems is what "jubatus config recommender" printed before release 1.6.0.

@@ -5,7 +5,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
+	"github.com/jubatus/jubatus-go/integration/testkit/porttest"
 )
 
 // Servers of the latest release and of the working tree share a model of edition 3. Each copies it

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/cluster/saverecord"
+	"github.com/jubatus/jubatus-go/coord/records/saverecord"
 )
 
 // saves writes a recommender whose last server has missed the latest save, and still has its file of an earlier one with

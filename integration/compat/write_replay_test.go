@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jubatus/jubatus-go/learner/modelfile"
+	"github.com/jubatus/jubatus-go/learner/disk/modelfile"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/calltest"
+	"github.com/jubatus/jubatus-go/integration/testkit/calltest"
 )
 
 // script makes the calls for one engine, the same ones each time.

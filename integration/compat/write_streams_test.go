@@ -6,8 +6,8 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/wire/positions"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
+	"github.com/jubatus/jubatus-go/rpc/wire/positions"
 )
 
 // saveTo copies the model file of a running server to dir.

@@ -17,10 +17,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/calltest"
+	"github.com/jubatus/jubatus-go/integration/testkit/calltest"
 	"github.com/jubatus/jubatus-go/learner"
+	"github.com/jubatus/jubatus-go/learner/disk/journal"
 	"github.com/jubatus/jubatus-go/learner/engines"
-	"github.com/jubatus/jubatus-go/learner/journal"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 

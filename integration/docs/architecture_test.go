@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/integration/internal/harness"
-	"github.com/jubatus/jubatus-go/internal/testkit/need"
+	"github.com/jubatus/jubatus-go/integration/testkit/need"
 )
 
 // The packages depend on each other only as docs/architecture.md says.
@@ -30,11 +30,11 @@ func TestArchitecture(t *testing.T) {
 			forbidden = func(other string) bool {
 				return slices.Contains(engines, other) || within(other, "coord", "rpc") && other != "rpc/mpack"
 			}
-		case within(name, "internal/wire"):
+		case within(name, "rpc/wire"):
 			forbidden = func(other string) bool { return !encodes(other) }
-		case within(name, "internal/cluster") && name != "internal/cluster/backup":
+		case within(name, "internal/cluster") && name != "learner/backup":
 			forbidden = func(other string) bool {
-				return !encodes(other) && !within(other, "internal/cluster", "learner/changes", "rpc/web/overview") && other != "coord"
+				return !encodes(other) && !within(other, "internal/cluster", "coord/records/changes", "rpc/web/overview") && other != "coord"
 			}
 		case atBottom(name):
 			forbidden = func(other string) bool { return !atBottom(other) }
@@ -42,7 +42,7 @@ func TestArchitecture(t *testing.T) {
 			forbidden = func(other string) bool { return !within(other, "coord") && !atBottom(other) }
 		case within(name, "rpc") && !within(name, "rpc/client", "rpc/python", "rpc/web"):
 			forbidden = func(other string) bool { return !within(other, "rpc") && !atBottom(other) }
-		case !within(name, "cmd", "learner/embedded", "internal/cluster/backup", "internal/testkit") && slices.Contains(needed, "coord"):
+		case !within(name, "cmd", "learner/embedded", "learner/backup", "internal/testkit") && slices.Contains(needed, "coord"):
 			forbidden = func(other string) bool { return slices.Contains(engines, other) }
 		default:
 			continue
@@ -77,7 +77,7 @@ func TestLayers(t *testing.T) {
 			t.Errorf("%s is in no layer", name)
 		}
 		for _, other := range others {
-			if layer(other) > layer(name) && (name != "rpc/web" || other != "learner/evaluation") {
+			if layer(other) > layer(name) && (name != "rpc/web" || other != "learner/feedback/evaluation") {
 				t.Errorf("%s, of layer %s, must not import %s, of layer %s", name, layer(name), other, layer(other))
 			}
 		}
@@ -98,7 +98,7 @@ func TestLibrariesOfCommands(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		allowed := []string{library, "cmd/internal/configs", "cmd/internal/display", "cmd/internal/logging", "cmd/internal/retry"}
+		allowed := []string{library, "cmd/internal/machine/configs", "cmd/internal/cli/display", "cmd/internal/cli/logging", "cmd/internal/cli/retry"}
 		for _, name := range strings.Fields(strings.ReplaceAll(string(out), "github.com/jubatus/jubatus-go/", "")) {
 			if within(name, "cmd") && !within(name, allowed...) || within(name, "github.com/urfave", "golang.org/x/term") {
 				t.Errorf("%s must not depend on %s", library, name)
@@ -109,13 +109,13 @@ func TestLibrariesOfCommands(t *testing.T) {
 
 // atBottom reports whether a package is one of the small ones that all others may use.
 func atBottom(name string) bool {
-	return name == "internal/wire/outcome" || within(name, "internal") && !within(name, "internal/wire", "internal/cluster", "internal/testkit")
+	return name == "rpc/outcome" || within(name, "internal") && !within(name, "rpc/wire", "internal/cluster", "internal/testkit")
 }
 
 // encodes reports whether a package is at the bottom, or defines calls or configurations.
 func encodes(name string) bool {
-	return atBottom(name) || within(name, "internal/wire") ||
-		slices.Contains([]string{"rpc", "rpc/internal/sock", "rpc/mpack", "learner/service", "learner/config"}, name)
+	return atBottom(name) || within(name, "rpc/wire") ||
+		slices.Contains([]string{"rpc", "rpc/internal/sock", "rpc/mpack", "rpc/service", "learner/engine/config"}, name)
 }
 
 // The packages in learner import each other only as the table of groups in
@@ -137,7 +137,7 @@ func TestGroupsOfLearner(t *testing.T) {
 			}
 		}
 	}
-	exceptions := map[string][]string{"learner/fv": {"learner/internal/methods/neural"}, "learner": {"learner/internal/methods/skew"}}
+	exceptions := map[string][]string{"learner/features/fv": {"learner/supervised/adaptive/neural"}, "learner": {"learner/supervised/stacked/skew"}}
 	imports := ownPackages(t, "Imports")
 	for name, others := range imports {
 		if !within(name, "learner") {

@@ -11,9 +11,9 @@ import (
 
 	"github.com/jubatus/jubatus-go/docs"
 	"github.com/jubatus/jubatus-go/integration/internal/harness"
+	"github.com/jubatus/jubatus-go/integration/testkit/need"
+	"github.com/jubatus/jubatus-go/integration/testkit/shelltest"
 	"github.com/jubatus/jubatus-go/internal/shell"
-	"github.com/jubatus/jubatus-go/internal/testkit/need"
-	"github.com/jubatus/jubatus-go/internal/testkit/shelltest"
 )
 
 const programs = `(?:\w+=\S+ )*(?:juba\w+|curl|docker|etcdctl|eval|export|git|go|helm|kubectl|npm|pip|python3|source|sudo|task|\.ci/\w+)`

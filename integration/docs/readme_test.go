@@ -10,10 +10,10 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/integration/internal/harness"
-	"github.com/jubatus/jubatus-go/internal/testkit/need"
-	"github.com/jubatus/jubatus-go/internal/testkit/poll"
-	"github.com/jubatus/jubatus-go/internal/testkit/shelltest"
-	"github.com/jubatus/jubatus-go/internal/testkit/zktest"
+	"github.com/jubatus/jubatus-go/integration/testkit/need"
+	"github.com/jubatus/jubatus-go/integration/testkit/poll"
+	"github.com/jubatus/jubatus-go/integration/testkit/shelltest"
+	"github.com/jubatus/jubatus-go/integration/testkit/zktest"
 )
 
 // Every block of the README works when pasted into a new bash or zsh, in order, and

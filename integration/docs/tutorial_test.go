@@ -11,9 +11,9 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/integration/internal/harness"
-	"github.com/jubatus/jubatus-go/internal/testkit/need"
-	"github.com/jubatus/jubatus-go/internal/testkit/poll"
-	"github.com/jubatus/jubatus-go/internal/testkit/zktest"
+	"github.com/jubatus/jubatus-go/integration/testkit/need"
+	"github.com/jubatus/jubatus-go/integration/testkit/poll"
+	"github.com/jubatus/jubatus-go/integration/testkit/zktest"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )

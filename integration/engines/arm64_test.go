@@ -14,9 +14,9 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/integration/internal/harness"
-	"github.com/jubatus/jubatus-go/internal/testkit/need"
-	"github.com/jubatus/jubatus-go/internal/testkit/poll"
-	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
+	"github.com/jubatus/jubatus-go/integration/testkit/need"
+	"github.com/jubatus/jubatus-go/integration/testkit/poll"
+	"github.com/jubatus/jubatus-go/integration/testkit/porttest"
 	goclient "github.com/jubatus/jubatus-go/rpc/client"
 )
 
@@ -61,8 +61,8 @@ func emulate(t *testing.T, program, command, addr string, args ...string) *harne
 // The NEON kernels give the bits of the Go versions.
 func TestArm64Kernels(t *testing.T) {
 	t.Parallel()
-	forArm64(t, "test", "-exec", "qemu-aarch64", "./learner/internal/methods/layers", "./learner/internal/methods/stacked/linear")
-	forArm64(t, "test", "-exec", "qemu-aarch64", "-run", "^Test(Dot|Differ)", "./learner/internal/storage/points", "./learner/internal/storage/cells")
+	forArm64(t, "test", "-exec", "qemu-aarch64", "./learner/kernels/layers", "./learner/supervised/stacked/linear")
+	forArm64(t, "test", "-exec", "qemu-aarch64", "-run", "^Test(Dot|Differ)", "./learner/search/index/points", "./learner/search/index/cells")
 }
 
 // A server on arm64 opens a model file and replays a journal from this machine, and then gives its answers.

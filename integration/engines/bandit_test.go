@@ -10,9 +10,9 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/integration/internal/harness"
-	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
-	"github.com/jubatus/jubatus-go/internal/testkit/need"
-	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+	"github.com/jubatus/jubatus-go/integration/testkit/goldentest"
+	"github.com/jubatus/jubatus-go/integration/testkit/need"
+	"github.com/jubatus/jubatus-go/integration/testkit/poll"
 )
 
 // designs are pages of a shop, with the share of visitors who buy.

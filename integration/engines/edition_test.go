@@ -11,8 +11,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/need"
-	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+	"github.com/jubatus/jubatus-go/integration/testkit/need"
+	"github.com/jubatus/jubatus-go/integration/testkit/poll"
 	inprocess "github.com/jubatus/jubatus-go/learner/embedded"
 	typed "github.com/jubatus/jubatus-go/rpc/client"
 )

@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/integration/internal/harness"
-	"github.com/jubatus/jubatus-go/internal/testkit/need"
-	tables "github.com/jubatus/jubatus-go/learner/service"
+	"github.com/jubatus/jubatus-go/integration/testkit/need"
+	tables "github.com/jubatus/jubatus-go/rpc/service"
 )
 
 var examples = harness.Path("docs/examples")

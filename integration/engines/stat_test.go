@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/integration/internal/harness"
-	"github.com/jubatus/jubatus-go/internal/testkit/need"
+	"github.com/jubatus/jubatus-go/integration/testkit/need"
 )
 
 // measurement is one value that is pushed.

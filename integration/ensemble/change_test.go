@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	ensemble "github.com/jubatus/jubatus-go/coord/member"
+	ensemble "github.com/jubatus/jubatus-go/coord/ensemble"
 	"github.com/jubatus/jubatus-go/integration/internal/harness"
-	"github.com/jubatus/jubatus-go/internal/testkit/need"
+	"github.com/jubatus/jubatus-go/integration/testkit/need"
 )
 
 // The ensemble grows from one slot to five and shrinks to three others; then a

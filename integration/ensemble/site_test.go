@@ -9,10 +9,10 @@ import (
 	"testing"
 	"time"
 
-	ensemble "github.com/jubatus/jubatus-go/coord/member"
+	ensemble "github.com/jubatus/jubatus-go/coord/ensemble"
 	"github.com/jubatus/jubatus-go/integration/internal/harness"
-	"github.com/jubatus/jubatus-go/internal/testkit/goal"
-	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+	"github.com/jubatus/jubatus-go/integration/testkit/goal"
+	"github.com/jubatus/jubatus-go/integration/testkit/poll"
 )
 
 // healing is the goal for how long a slot takes to vote again once its machine is up.

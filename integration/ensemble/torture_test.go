@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/integration/internal/harness"
-	"github.com/jubatus/jubatus-go/internal/testkit/need"
+	"github.com/jubatus/jubatus-go/integration/testkit/need"
 )
 
 const tortureRounds = 60

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/integration/internal/harness"
-	"github.com/jubatus/jubatus-go/internal/testkit/kafkatest"
-	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+	"github.com/jubatus/jubatus-go/integration/testkit/kafkatest"
+	"github.com/jubatus/jubatus-go/integration/testkit/poll"
 )
 
 // Each ambiguous record arrives while the consumer runs, between two that it can use.

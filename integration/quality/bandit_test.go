@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/tabletest"
+	"github.com/jubatus/jubatus-go/integration/testkit/tabletest"
 	"github.com/jubatus/jubatus-go/rpc/client"
 )
 

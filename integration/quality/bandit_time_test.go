@@ -8,7 +8,7 @@ import (
 	"os/exec"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/visittest"
+	"github.com/jubatus/jubatus-go/integration/testkit/visittest"
 )
 
 // The bandit follows click rates that change. The figure is the regret as a share of that of random choice.

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/tabletest"
+	"github.com/jubatus/jubatus-go/integration/testkit/tabletest"
 	"github.com/jubatus/jubatus-go/rpc/client"
 )
 

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/docs"
-	"github.com/jubatus/jubatus-go/internal/testkit/tabletest"
+	"github.com/jubatus/jubatus-go/integration/testkit/tabletest"
 	"github.com/jubatus/jubatus-go/rpc/client"
 )
 

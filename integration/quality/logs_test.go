@@ -9,7 +9,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/tabletest"
+	"github.com/jubatus/jubatus-go/integration/testkit/tabletest"
 	"github.com/jubatus/jubatus-go/rpc/client"
 )
 

@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/need"
+	"github.com/jubatus/jubatus-go/integration/testkit/need"
 	"github.com/jubatus/jubatus-go/rpc/client"
 )
 

@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/need"
-	"github.com/jubatus/jubatus-go/internal/testkit/tabletest"
+	"github.com/jubatus/jubatus-go/integration/testkit/need"
+	"github.com/jubatus/jubatus-go/integration/testkit/tabletest"
 )
 
 // On no table is the recommended method more than two points or 3 % worse than without its network.

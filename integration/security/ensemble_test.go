@@ -19,10 +19,10 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	ensemble "github.com/jubatus/jubatus-go/coord/member"
+	ensemble "github.com/jubatus/jubatus-go/coord/ensemble"
 	"github.com/jubatus/jubatus-go/integration/internal/harness"
-	"github.com/jubatus/jubatus-go/internal/cert"
-	"github.com/jubatus/jubatus-go/internal/testkit/need"
+	"github.com/jubatus/jubatus-go/integration/testkit/need"
+	"github.com/jubatus/jubatus-go/rpc/access/cert"
 )
 
 // Requests from another machine cannot stop an ensemble of one slot, which has no

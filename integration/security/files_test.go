@@ -12,8 +12,8 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/integration/internal/harness"
-	"github.com/jubatus/jubatus-go/internal/testkit/poll"
-	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
+	"github.com/jubatus/jubatus-go/integration/testkit/poll"
+	"github.com/jubatus/jubatus-go/integration/testkit/porttest"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/visor"
 )

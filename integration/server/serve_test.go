@@ -15,9 +15,9 @@ import (
 
 	"github.com/jubatus/jubatus-go/docs"
 	"github.com/jubatus/jubatus-go/integration/internal/harness"
-	"github.com/jubatus/jubatus-go/internal/testkit/poll"
-	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
-	catalog "github.com/jubatus/jubatus-go/learner/service"
+	"github.com/jubatus/jubatus-go/integration/testkit/poll"
+	"github.com/jubatus/jubatus-go/integration/testkit/porttest"
+	catalog "github.com/jubatus/jubatus-go/rpc/service"
 )
 
 // labelsOf returns the labels of a standalone classifier, as JSON.

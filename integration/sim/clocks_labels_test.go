@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
+	"github.com/jubatus/jubatus-go/integration/testkit/goldentest"
 )
 
 const labelTimeout = 8 * time.Minute

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
+	"github.com/jubatus/jubatus-go/integration/testkit/goldentest"
 )
 
 // rewriting is a workload that sets and removes the values of a few keys again and again. Owners order such changes by time.

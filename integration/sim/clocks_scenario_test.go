@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
-	"github.com/jubatus/jubatus-go/internal/testkit/need"
+	"github.com/jubatus/jubatus-go/integration/testkit/coordtest"
+	"github.com/jubatus/jubatus-go/integration/testkit/need"
 )
 
 // These scenarios demand what the schedules with wrong clocks only allow. They have a server on each of the hosts a, b and c.

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/clocktest"
-	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
+	"github.com/jubatus/jubatus-go/integration/testkit/clocktest"
+	"github.com/jubatus/jubatus-go/integration/testkit/nettest"
 )
 
 // In these schedules, the wall clocks of hosts jump and are corrected while servers crash, restart, join and leave.

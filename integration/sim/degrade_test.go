@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/disktest"
+	"github.com/jubatus/jubatus-go/integration/testkit/disktest"
 )
 
 // These faults leave a host's sessions intact.

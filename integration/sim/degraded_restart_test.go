@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/integration/testkit/coordtest"
 	"github.com/jubatus/jubatus-go/internal/daemon"
-	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
 )
 
 // restarts are the ways in which the servers of the hosts a and b go down, while host c has a fault.

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/docs"
-	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
+	"github.com/jubatus/jubatus-go/integration/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 

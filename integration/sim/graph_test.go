@@ -1,6 +1,6 @@
 package sim
 
-import "github.com/jubatus/jubatus-go/internal/testkit/goldentest"
+import "github.com/jubatus/jubatus-go/integration/testkit/goldentest"
 
 // The graph's starter: an update is a named node with an edge to another one, which is deleted again.
 func init() {

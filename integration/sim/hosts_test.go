@@ -5,12 +5,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
-	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
-	"github.com/jubatus/jubatus-go/internal/testkit/need"
-	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
-	kinds "github.com/jubatus/jubatus-go/internal/wire/outcome"
+	"github.com/jubatus/jubatus-go/coord/records/manifest"
+	"github.com/jubatus/jubatus-go/integration/testkit/coordtest"
+	"github.com/jubatus/jubatus-go/integration/testkit/need"
+	"github.com/jubatus/jubatus-go/integration/testkit/nettest"
 	"github.com/jubatus/jubatus-go/rpc"
+	kinds "github.com/jubatus/jubatus-go/rpc/outcome"
 )
 
 // In these scenarios, several servers share a computer and fail together.

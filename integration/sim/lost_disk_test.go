@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
+	"github.com/jubatus/jubatus-go/integration/testkit/coordtest"
 )
 
 // replaceDisk kills a server, and starts one with its address and an empty disk.

@@ -10,10 +10,10 @@ import (
 
 	"github.com/vmihailenco/msgpack/v5"
 
-	"github.com/jubatus/jubatus-go/internal/cluster/gateways"
-	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
+	"github.com/jubatus/jubatus-go/integration/testkit/nettest"
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/rpc"
+	"github.com/jubatus/jubatus-go/rpc/client/gateways"
 )
 
 // A client labels each prediction that it gets, while faults cause hedges and retries. So the model must not learn its

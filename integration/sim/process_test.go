@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
+	"github.com/jubatus/jubatus-go/integration/testkit/coordtest"
 )
 
 // latency is the longest delay of a message, so that faults also hit between the steps of a protocol.

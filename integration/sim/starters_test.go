@@ -3,7 +3,7 @@ package sim
 import (
 	"math"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
+	"github.com/jubatus/jubatus-go/integration/testkit/goldentest"
 )
 
 func init() {

@@ -5,7 +5,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
+	"github.com/jubatus/jubatus-go/integration/testkit/porttest"
 )
 
 // CheckPort gives the answer of Listen for a free port and for one in use.

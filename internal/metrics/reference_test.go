@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/pagetest"
+	"github.com/jubatus/jubatus-go/integration/testkit/pagetest"
 )
 
 // descriptions matches the type, name and help text of a metric in the source. Only

@@ -4,8 +4,8 @@ import (
 	"context"
 	"sync"
 
-	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
+	"github.com/jubatus/jubatus-go/rpc/service"
 )
 
 // Handler executes one call: it decodes Args, works with the model between

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
+	"github.com/jubatus/jubatus-go/rpc/service"
 )
 
 func call(model *sync.RWMutex, args string) *engine.Call {

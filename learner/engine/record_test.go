@@ -5,8 +5,8 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
+	"github.com/jubatus/jubatus-go/rpc/service"
 )
 
 // recorder keeps the arguments of changes, or "end".

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/wire/outcome"
+	"github.com/jubatus/jubatus-go/rpc/outcome"
 )
 
 // Returner is an Engine whose nodes store data for each other, instead of sharing it through MIX. A node that rejoins

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"errors"
 
-	"github.com/jubatus/jubatus-go/learner/mt19937"
+	"github.com/jubatus/jubatus-go/learner/kernels/mt19937"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/learner/config"
-	"github.com/jubatus/jubatus-go/learner/internal/node/declarations"
+	"github.com/jubatus/jubatus-go/learner/engine/config"
+	"github.com/jubatus/jubatus-go/learner/replica/declarations"
 )
 
 // An engine that has received a model's declarations is like one that was built with them.

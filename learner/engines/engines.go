@@ -3,18 +3,18 @@
 package engines
 
 import (
-	"github.com/jubatus/jubatus-go/learner/anomaly"
-	"github.com/jubatus/jubatus-go/learner/bandit"
-	"github.com/jubatus/jubatus-go/learner/burst"
-	"github.com/jubatus/jubatus-go/learner/classifier"
-	"github.com/jubatus/jubatus-go/learner/clustering"
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/graph"
-	"github.com/jubatus/jubatus-go/learner/nearestneighbor"
-	"github.com/jubatus/jubatus-go/learner/recommender"
-	"github.com/jubatus/jubatus-go/learner/regression"
-	"github.com/jubatus/jubatus-go/learner/stat"
-	"github.com/jubatus/jubatus-go/learner/weight"
+	"github.com/jubatus/jubatus-go/learner/engines/anomaly"
+	"github.com/jubatus/jubatus-go/learner/engines/bandit"
+	"github.com/jubatus/jubatus-go/learner/engines/burst"
+	"github.com/jubatus/jubatus-go/learner/engines/classifier"
+	"github.com/jubatus/jubatus-go/learner/engines/clustering"
+	"github.com/jubatus/jubatus-go/learner/engines/graph"
+	"github.com/jubatus/jubatus-go/learner/engines/nearestneighbor"
+	"github.com/jubatus/jubatus-go/learner/engines/recommender"
+	"github.com/jubatus/jubatus-go/learner/engines/regression"
+	"github.com/jubatus/jubatus-go/learner/engines/stat"
+	"github.com/jubatus/jubatus-go/learner/engines/weight"
 )
 
 // Lookup returns the factory of the engine for a service type.

@@ -7,11 +7,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jubatus/jubatus-go/learner/changes"
-	"github.com/jubatus/jubatus-go/learner/config"
+	"github.com/jubatus/jubatus-go/coord/records/changes"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/engine/config"
 	"github.com/jubatus/jubatus-go/learner/engines"
-	"github.com/jubatus/jubatus-go/learner/internal/node/replica"
+	"github.com/jubatus/jubatus-go/learner/replica"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 

@@ -10,13 +10,13 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
-	wire "github.com/jubatus/jubatus-go/internal/wire/optional"
+	"github.com/jubatus/jubatus-go/integration/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/engines"
-	table "github.com/jubatus/jubatus-go/learner/service"
-	"github.com/jubatus/jubatus-go/learner/service/jsonwire"
+	"github.com/jubatus/jubatus-go/rpc/jsonwire"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
+	table "github.com/jubatus/jubatus-go/rpc/service"
+	wire "github.com/jubatus/jubatus-go/rpc/wire/optional"
 )
 
 // This file tests that the evaluation is what a client has seen.

@@ -10,9 +10,9 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
-	"github.com/jubatus/jubatus-go/internal/testkit/need"
-	_ "github.com/jubatus/jubatus-go/internal/testkit/seeded"
+	"github.com/jubatus/jubatus-go/integration/testkit/goldentest"
+	"github.com/jubatus/jubatus-go/integration/testkit/need"
+	_ "github.com/jubatus/jubatus-go/integration/testkit/seeded"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )

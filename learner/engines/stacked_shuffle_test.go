@@ -9,10 +9,10 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
+	"github.com/jubatus/jubatus-go/integration/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/learner/engine"
-	table "github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
+	table "github.com/jubatus/jubatus-go/rpc/service"
 )
 
 // This file tests the order in which edition 3 learns the examples of a call.

@@ -7,10 +7,10 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/wire/typed"
 	"github.com/jubatus/jubatus-go/learner/engine"
-	table "github.com/jubatus/jubatus-go/learner/service"
+	"github.com/jubatus/jubatus-go/learner/engine/typed"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
+	table "github.com/jubatus/jubatus-go/rpc/service"
 )
 
 // truthOf decodes the head of an example.

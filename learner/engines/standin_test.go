@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
+	"github.com/jubatus/jubatus-go/integration/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/recommender"
+	"github.com/jubatus/jubatus-go/learner/engines/recommender"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 

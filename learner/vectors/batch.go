@@ -1,10 +1,10 @@
 package vectors
 
 import (
-	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/fv"
-	"github.com/jubatus/jubatus-go/learner/internal/methods/lists"
+	"github.com/jubatus/jubatus-go/learner/features/fv"
+	"github.com/jubatus/jubatus-go/learner/vectors/lists"
+	"github.com/jubatus/jubatus-go/rpc/datum"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/nodetest"
+	"github.com/jubatus/jubatus-go/integration/testkit/nodetest"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/client"
 )

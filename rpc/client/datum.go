@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/jubatus/jubatus-go/internal/wire/longid"
-	"github.com/jubatus/jubatus-go/learner/datum"
+	"github.com/jubatus/jubatus-go/rpc/datum"
+	"github.com/jubatus/jubatus-go/rpc/datum/longid"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 

@@ -7,9 +7,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/cluster/gateways"
-	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/rpc"
+	"github.com/jubatus/jubatus-go/rpc/client/gateways"
+	"github.com/jubatus/jubatus-go/rpc/outcome"
 )
 
 // expire is how long a connection without calls is kept: less than servers do,

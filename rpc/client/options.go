@@ -3,8 +3,8 @@ package client
 import (
 	"crypto/tls"
 
-	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/rpc"
+	"github.com/jubatus/jubatus-go/rpc/access/cert"
 )
 
 // Option is an option of Dial.

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/outcometest"
+	"github.com/jubatus/jubatus-go/integration/testkit/outcometest"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 

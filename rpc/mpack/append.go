@@ -10,7 +10,7 @@
 // # Why not msgpack/v5
 //
 // The project encodes a few small messages with github.com/vmihailenco/msgpack/v5,
-// through package internal/wire/plain. Calls, models and all decoding use this
+// through package rpc/mpack/plain. Calls, models and all decoding use this
 // package, for three reasons:
 //
 //   - The library writes str8 and bin, which the original cannot read, so its

@@ -9,7 +9,7 @@ import (
 	"github.com/vmihailenco/msgpack/v5"
 	"pgregory.net/rapid"
 
-	_ "github.com/jubatus/jubatus-go/internal/testkit/seeded"
+	_ "github.com/jubatus/jubatus-go/integration/testkit/seeded"
 )
 
 // drawValue draws a value as the other implementation represents it.

@@ -1,5 +1,5 @@
 // Package python has the Python client, in the folder jubatus. Its services
-// are generated from the tables of package learner/service.
+// are generated from the tables of package rpc/service.
 //
 // The Python client is meant for users; see docs/python.md. This Go package only embeds its
 // files for servers, and is not meant for other programs.

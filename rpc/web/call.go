@@ -7,11 +7,11 @@ import (
 	"net"
 	"net/http"
 
-	"github.com/jubatus/jubatus-go/internal/wire/optional"
-	"github.com/jubatus/jubatus-go/learner/service"
-	"github.com/jubatus/jubatus-go/learner/service/jsonwire"
 	"github.com/jubatus/jubatus-go/rpc"
+	"github.com/jubatus/jubatus-go/rpc/jsonwire"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
+	"github.com/jubatus/jubatus-go/rpc/service"
+	"github.com/jubatus/jubatus-go/rpc/wire/optional"
 )
 
 // target is the method that a request calls, and the cluster.

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/integration/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/activity"
-	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/rpc"
 	cluster "github.com/jubatus/jubatus-go/rpc/web/overview"
 )

@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/jubatus/jubatus-go/internal/wire/outcome"
-	"github.com/jubatus/jubatus-go/learner/service/jsonwire"
+	"github.com/jubatus/jubatus-go/rpc/jsonwire"
+	"github.com/jubatus/jubatus-go/rpc/outcome"
 )
 
 // callError is an error as clients receive it.

@@ -9,12 +9,12 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/activity"
-	"github.com/jubatus/jubatus-go/internal/wire/optional"
-	"github.com/jubatus/jubatus-go/internal/wire/outcome"
-	"github.com/jubatus/jubatus-go/internal/wire/redact"
-	"github.com/jubatus/jubatus-go/learner/evaluation"
-	"github.com/jubatus/jubatus-go/learner/service"
-	"github.com/jubatus/jubatus-go/learner/service/jsonwire"
+	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
+	"github.com/jubatus/jubatus-go/rpc/jsonwire"
+	"github.com/jubatus/jubatus-go/rpc/outcome"
+	"github.com/jubatus/jubatus-go/rpc/service"
+	"github.com/jubatus/jubatus-go/rpc/wire/optional"
+	"github.com/jubatus/jubatus-go/rpc/wire/redact"
 )
 
 const (

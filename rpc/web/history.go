@@ -6,9 +6,9 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/jubatus/jubatus-go/coord/records/versions"
+	"github.com/jubatus/jubatus-go/coord/records/wanted"
 	"github.com/jubatus/jubatus-go/internal/activity"
-	"github.com/jubatus/jubatus-go/internal/cluster/versions"
-	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 )
 
 // challengerLimit is how long a challenger may delay the list of versions.

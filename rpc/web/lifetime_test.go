@@ -12,16 +12,16 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/access"
+	"github.com/jubatus/jubatus-go/integration/testkit/certtest"
+	"github.com/jubatus/jubatus-go/integration/testkit/nettest"
 	"github.com/jubatus/jubatus-go/internal/activity"
-	"github.com/jubatus/jubatus-go/internal/cert"
-	"github.com/jubatus/jubatus-go/internal/role"
-	"github.com/jubatus/jubatus-go/internal/testkit/certtest"
-	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
-	"github.com/jubatus/jubatus-go/internal/token"
-	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
+	"github.com/jubatus/jubatus-go/rpc/access"
+	"github.com/jubatus/jubatus-go/rpc/access/cert"
+	"github.com/jubatus/jubatus-go/rpc/access/role"
+	"github.com/jubatus/jubatus-go/rpc/access/token"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
+	"github.com/jubatus/jubatus-go/rpc/service"
 	cluster "github.com/jubatus/jubatus-go/rpc/web/overview"
 )
 

@@ -9,10 +9,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/budget"
-	"github.com/jubatus/jubatus-go/internal/testkit/goal"
-	"github.com/jubatus/jubatus-go/internal/testkit/need"
+	"github.com/jubatus/jubatus-go/integration/testkit/goal"
+	"github.com/jubatus/jubatus-go/integration/testkit/need"
 	"github.com/jubatus/jubatus-go/rpc"
+	"github.com/jubatus/jubatus-go/rpc/limits/budget"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 

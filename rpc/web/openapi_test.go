@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/integration/race"
-	"github.com/jubatus/jubatus-go/internal/testkit/need"
-	"github.com/jubatus/jubatus-go/learner/service"
+	"github.com/jubatus/jubatus-go/integration/testkit/need"
+	"github.com/jubatus/jubatus-go/integration/testkit/race"
+	"github.com/jubatus/jubatus-go/rpc/service"
 )
 
 // validator returns a program that checks descriptions, built where that is

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/jubatus/jubatus-go/internal/activity"
-	"github.com/jubatus/jubatus-go/internal/role"
+	"github.com/jubatus/jubatus-go/rpc/access/role"
 	cluster "github.com/jubatus/jubatus-go/rpc/web/overview"
 )
 

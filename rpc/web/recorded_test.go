@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/outcometest"
+	"github.com/jubatus/jubatus-go/integration/testkit/outcometest"
 )
 
 func TestRecordedOutcomes(t *testing.T) {

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/budget"
 	"github.com/jubatus/jubatus-go/rpc"
+	"github.com/jubatus/jubatus-go/rpc/limits/budget"
 )
 
 // images returns examples whose numbers each get a key of some length.

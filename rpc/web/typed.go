@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/jubatus/jubatus-go/internal/cell"
-	"github.com/jubatus/jubatus-go/internal/wire/declared"
+	"github.com/jubatus/jubatus-go/learner/engine/config/declared"
 )
 
 // This file reads what users type into the web page, so that the page needs no parser of its own for numbers and dates.

@@ -1,7 +1,7 @@
 // Package web makes a server or a proxy answer HTTP and JSON on its RPC port.
 //
 // Routes, conversions and documentation are all derived from the service tables,
-// package learner/service; there is no code for single engines. Calls go through
+// package rpc/service; there is no code for single engines. Calls go through
 // the RPC server, directly or over a connection in memory, so that all that applies to calls
 // applies to them: threads, locks, draining, logging and, in a proxy, routing.
 //
@@ -34,9 +34,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/jubatus/jubatus-go/internal/activity"
-	"github.com/jubatus/jubatus-go/internal/cluster/catalog"
-	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
+	"github.com/jubatus/jubatus-go/rpc/service"
+	"github.com/jubatus/jubatus-go/rpc/web/catalog"
 	cluster "github.com/jubatus/jubatus-go/rpc/web/overview"
 )
 

@@ -15,9 +15,9 @@ import (
 	"strings"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/internal/cert"
-	"github.com/jubatus/jubatus-go/internal/cluster/issued"
+	"github.com/jubatus/jubatus-go/coord/records/issued"
 	"github.com/jubatus/jubatus-go/internal/files"
+	"github.com/jubatus/jubatus-go/rpc/access/cert"
 )
 
 // This file keeps the cluster's lists of tokens and certificates in the machine's folder. A restore

@@ -5,9 +5,9 @@ import (
 	"crypto/sha256"
 	"path/filepath"
 
-	"github.com/jubatus/jubatus-go/internal/cert"
-	"github.com/jubatus/jubatus-go/internal/wire/outcome"
+	"github.com/jubatus/jubatus-go/rpc/access/cert"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
+	"github.com/jubatus/jubatus-go/rpc/outcome"
 )
 
 // This file lets machines join with a secret that all of them know. Neither side sends it. The new machine

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/internal/token"
+	"github.com/jubatus/jubatus-go/rpc/access/token"
 )
 
 // tokenList is what the tree or a machine knows about a cluster's tokens.

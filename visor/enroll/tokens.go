@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/internal/token"
+	"github.com/jubatus/jubatus-go/rpc/access/token"
 )
 
 // AddToken creates a token for callers without a certificate, and returns its secret.

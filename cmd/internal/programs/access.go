@@ -8,12 +8,12 @@ import (
 	"path/filepath"
 	"sync"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/option"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/option"
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/internal/access"
-	"github.com/jubatus/jubatus-go/internal/access/account"
-	"github.com/jubatus/jubatus-go/internal/cluster/audit"
+	"github.com/jubatus/jubatus-go/coord/records/audit"
 	"github.com/jubatus/jubatus-go/internal/daemon"
+	"github.com/jubatus/jubatus-go/rpc/access"
+	"github.com/jubatus/jubatus-go/rpc/access/account"
 	"github.com/jubatus/jubatus-go/visor"
 )
 

@@ -12,10 +12,10 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/configs"
+	"github.com/jubatus/jubatus-go/cmd/internal/machine/configs"
 	"github.com/jubatus/jubatus-go/internal/daemon"
 	"github.com/jubatus/jubatus-go/internal/errno"
-	"github.com/jubatus/jubatus-go/learner/config"
+	"github.com/jubatus/jubatus-go/learner/engine/config"
 )
 
 // exitUnlogged is the exit code for errors before the log is opened.

@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/term"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/coordination"
 )
 
 // A running Go program cannot fork itself, so a daemon is a new process of this

@@ -12,9 +12,9 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/jubatus/jubatus-go/internal/files"
-	"github.com/jubatus/jubatus-go/learner/checkpoint"
-	"github.com/jubatus/jubatus-go/learner/journal"
-	"github.com/jubatus/jubatus-go/learner/modelfile"
+	"github.com/jubatus/jubatus-go/learner/disk/checkpoint"
+	"github.com/jubatus/jubatus-go/learner/disk/journal"
+	"github.com/jubatus/jubatus-go/learner/disk/modelfile"
 )
 
 func TestOnlyUnchangedHomesOfTheSameFileAreDeleted(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/activity"
-	"github.com/jubatus/jubatus-go/internal/cluster/firewall"
+	"github.com/jubatus/jubatus-go/visor/firewall"
 )
 
 // checkFirewalls logs the ports that are closed between this machine and the others, and returns them as warnings.

@@ -13,10 +13,10 @@ import (
 
 	"github.com/jubatus/jubatus-go/docs"
 	"github.com/jubatus/jubatus-go/internal/files"
-	"github.com/jubatus/jubatus-go/internal/retention"
-	"github.com/jubatus/jubatus-go/learner/checkpoint"
-	"github.com/jubatus/jubatus-go/learner/config"
-	"github.com/jubatus/jubatus-go/learner/durable"
+	"github.com/jubatus/jubatus-go/internal/files/retention"
+	"github.com/jubatus/jubatus-go/learner/disk/checkpoint"
+	"github.com/jubatus/jubatus-go/learner/disk/durable"
+	"github.com/jubatus/jubatus-go/learner/engine/config"
 )
 
 // home is the folder of "jubatus serve" with the state of a server, its configuration and its saved models.

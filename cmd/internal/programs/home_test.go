@@ -7,9 +7,9 @@ import (
 	"strconv"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/learner/checkpoint"
-	"github.com/jubatus/jubatus-go/learner/journal"
-	"github.com/jubatus/jubatus-go/learner/modelfile"
+	"github.com/jubatus/jubatus-go/learner/disk/checkpoint"
+	"github.com/jubatus/jubatus-go/learner/disk/journal"
+	"github.com/jubatus/jubatus-go/learner/disk/modelfile"
 )
 
 // Each start with --fresh leaves a model. The size 0 stands for one that has learned nothing, and has a long log.

@@ -8,11 +8,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/option"
-	"github.com/jubatus/jubatus-go/internal/budget"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/option"
 	"github.com/jubatus/jubatus-go/internal/procinfo"
-	"github.com/jubatus/jubatus-go/learner/saves"
+	"github.com/jubatus/jubatus-go/learner/disk/saves"
 	"github.com/jubatus/jubatus-go/rpc"
+	"github.com/jubatus/jubatus-go/rpc/limits/budget"
 )
 
 // declareMemory declares the options that limit what clients can use of the process.

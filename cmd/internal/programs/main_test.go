@@ -4,7 +4,7 @@ import (
 	"os"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/envtest"
+	"github.com/jubatus/jubatus-go/integration/testkit/envtest"
 )
 
 func TestMain(m *testing.M) { os.Exit(envtest.Isolate(m).Run()) }

@@ -1,8 +1,8 @@
 package programs
 
 import (
-	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
-	"github.com/jubatus/jubatus-go/cmd/internal/running"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/coordination"
+	"github.com/jubatus/jubatus-go/cmd/internal/machine/running"
 )
 
 // listWithMachine lets "jubatus status" and "jubatus stop" find a server of "jubatus up" if its agent is killed.

@@ -18,20 +18,20 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
-	"github.com/jubatus/jubatus-go/cmd/internal/logging"
-	"github.com/jubatus/jubatus-go/cmd/internal/option"
-	"github.com/jubatus/jubatus-go/cmd/internal/running"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/coordination"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/logging"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/option"
+	"github.com/jubatus/jubatus-go/cmd/internal/machine/running"
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/coord/member"
-	"github.com/jubatus/jubatus-go/internal/access"
+	"github.com/jubatus/jubatus-go/coord/ensemble"
 	"github.com/jubatus/jubatus-go/internal/activity"
-	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/internal/daemon"
 	"github.com/jubatus/jubatus-go/internal/metrics"
 	"github.com/jubatus/jubatus-go/internal/version"
-	"github.com/jubatus/jubatus-go/learner/config"
+	"github.com/jubatus/jubatus-go/learner/engine/config"
 	"github.com/jubatus/jubatus-go/rpc"
+	"github.com/jubatus/jubatus-go/rpc/access"
+	"github.com/jubatus/jubatus-go/rpc/access/cert"
 	"github.com/jubatus/jubatus-go/rpc/web/overview"
 )
 
@@ -58,8 +58,8 @@ type process struct {
 	addr     string // the process's own address, without the port
 	bind     string // the address to listen on
 	location coordination.Location
-	certs    *cert.Folder                // nil: connections are not encrypted
-	host     atomic.Pointer[member.Host] // nil before the process connects to its cluster
+	certs    *cert.Folder                  // nil: connections are not encrypted
+	host     atomic.Pointer[ensemble.Host] // nil before the process connects to its cluster
 }
 
 // newProcess returns a process without options. called is the name by which the

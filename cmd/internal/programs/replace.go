@@ -6,12 +6,12 @@ import (
 	"os"
 	"time"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/configs"
+	"github.com/jubatus/jubatus-go/cmd/internal/machine/configs"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/wait"
-	"github.com/jubatus/jubatus-go/internal/wire/itemsconfig"
-	"github.com/jubatus/jubatus-go/learner/config"
-	"github.com/jubatus/jubatus-go/learner/newmodel"
+	"github.com/jubatus/jubatus-go/learner/disk/newmodel"
+	"github.com/jubatus/jubatus-go/learner/engine/config"
+	"github.com/jubatus/jubatus-go/learner/engine/config/itemsconfig"
 )
 
 // connect connects a server to its cluster. A test only reads from that.

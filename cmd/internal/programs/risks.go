@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/diagnosis"
-	"github.com/jubatus/jubatus-go/coord/member"
+	"github.com/jubatus/jubatus-go/coord/ensemble"
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/metrics"
 )
@@ -30,8 +30,8 @@ func (p *process) risks(ctx context.Context, limit time.Duration) ([]activity.Ri
 	// A frozen member uses up the time of the survey, so the models get their own.
 	surveying, cancel := context.WithTimeout(ctx, riskLimit)
 	defer cancel()
-	slots, _ := member.ParseSlots(p.location.Cluster) // the agent has connected to them
-	survey := member.Look(surveying, p.certs, slots)
+	slots, _ := ensemble.ParseSlots(p.location.Cluster) // the agent has connected to them
+	survey := ensemble.Look(surveying, p.certs, slots)
 
 	reading, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()

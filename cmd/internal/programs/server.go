@@ -8,16 +8,16 @@ import (
 	"os"
 	"time"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
-	"github.com/jubatus/jubatus-go/cmd/internal/option"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/coordination"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/option"
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/internal/cluster/supervised"
+	"github.com/jubatus/jubatus-go/internal/statedir"
 	"github.com/jubatus/jubatus-go/internal/version"
 	"github.com/jubatus/jubatus-go/learner"
-	"github.com/jubatus/jubatus-go/learner/config"
-	"github.com/jubatus/jubatus-go/learner/durable"
+	"github.com/jubatus/jubatus-go/learner/cluster/mix"
+	"github.com/jubatus/jubatus-go/learner/disk/durable"
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/mix"
+	"github.com/jubatus/jubatus-go/learner/engine/config"
 )
 
 // drainTimeout is the additional time, besides the last MIX, for a server to
@@ -151,8 +151,8 @@ func (r *server) serve() error {
 	}
 	r.listWithMachine()
 	return r.untilSignal(func(ctx context.Context) error {
-		if state, ok := supervised.FromEnvironment(); ok && r.state == "" {
-			ctx = supervised.NewContext(ctx, state)
+		if state, ok := statedir.FromEnvironment(); ok && r.state == "" {
+			ctx = statedir.NewContext(ctx, state)
 		}
 		return n.Run(ctx)
 	})

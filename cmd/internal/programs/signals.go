@@ -9,7 +9,7 @@ import (
 	"os/signal"
 	"syscall"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/logging"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/logging"
 	"github.com/jubatus/jubatus-go/internal/daemon"
 )
 

@@ -4,12 +4,12 @@ import (
 	"fmt"
 	"path/filepath"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/option"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/folders"
-	"github.com/jubatus/jubatus-go/cmd/internal/option"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/files"
-	"github.com/jubatus/jubatus-go/learner/durable"
-	"github.com/jubatus/jubatus-go/learner/mix"
+	"github.com/jubatus/jubatus-go/learner/cluster/mix"
+	"github.com/jubatus/jubatus-go/learner/disk/durable"
 )
 
 // noState is the value of --state for servers that keep nothing.

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/logging"
-	"github.com/jubatus/jubatus-go/learner/mix"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/logging"
+	"github.com/jubatus/jubatus-go/learner/cluster/mix"
 )
 
 // Servers of clusters that need no ZooKeeper have a state directory by default.

@@ -13,13 +13,13 @@ import (
 	"sync"
 	"time"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
-	"github.com/jubatus/jubatus-go/cmd/internal/option"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/coordination"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/option"
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/coord/member"
+	"github.com/jubatus/jubatus-go/coord/ensemble"
 	"github.com/jubatus/jubatus-go/internal/wait"
-	"github.com/jubatus/jubatus-go/learner/config"
-	"github.com/jubatus/jubatus-go/learner/service"
+	"github.com/jubatus/jubatus-go/learner/engine/config"
+	"github.com/jubatus/jubatus-go/rpc/service"
 	"github.com/jubatus/jubatus-go/visor"
 )
 
@@ -182,7 +182,7 @@ func (r *agent) openWithRetry(ctx context.Context) (coord.Coordinator, error) {
 	for {
 		c, err := r.openAndAwaitMachines(ctx)
 		switch {
-		case err == nil || ctx.Err() != nil || errors.Is(err, member.ErrInsecure):
+		case err == nil || ctx.Err() != nil || errors.Is(err, ensemble.ErrInsecure):
 			return c, err
 		case r.up == nil && time.Now().After(deadline): // the gateway of "jubatus up" answers meanwhile
 			return nil, errors.New(config.Unreachable(r.location.String(), int(connectLimit.Seconds()), err).Diagnostic())

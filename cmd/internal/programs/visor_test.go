@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/coordination"
 )
 
 const visorUsage = `usage: jubavisor [options] ... 

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/jubatus/jubatus-go/internal/shell"
-	"github.com/jubatus/jubatus-go/learner/modelfile"
+	"github.com/jubatus/jubatus-go/learner/disk/modelfile"
 )
 
 // firstCalls are methods with arguments for an empty server of each type.

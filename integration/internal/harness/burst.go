@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
+	"github.com/jubatus/jubatus-go/integration/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 

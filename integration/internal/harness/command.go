@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/kafkatest"
-	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
+	"github.com/jubatus/jubatus-go/integration/testkit/kafkatest"
+	"github.com/jubatus/jubatus-go/integration/testkit/porttest"
 )
 
 // RunProgram runs the program and returns its result.

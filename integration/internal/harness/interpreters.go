@@ -9,7 +9,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/need"
+	"github.com/jubatus/jubatus-go/integration/testkit/need"
 )
 
 // Python returns a command that runs python3 with the client, in the folder integration.

@@ -11,9 +11,9 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/cluster/versions"
-	"github.com/jubatus/jubatus-go/internal/testkit/poll"
-	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
+	"github.com/jubatus/jubatus-go/coord/records/versions"
+	"github.com/jubatus/jubatus-go/integration/testkit/poll"
+	"github.com/jubatus/jubatus-go/integration/testkit/porttest"
 )
 
 // LocalMachine is a process of "jubatus up" on loopback.

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/cert"
-	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+	"github.com/jubatus/jubatus-go/integration/testkit/poll"
+	"github.com/jubatus/jubatus-go/rpc/access/cert"
 )
 
 // upOptions print an invitation, and make certificates expire and members be replaced within the test.

@@ -10,11 +10,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jubatus/jubatus-go/integration/race"
-	"github.com/jubatus/jubatus-go/internal/testkit/envtest"
-	"github.com/jubatus/jubatus-go/internal/testkit/need"
-	"github.com/jubatus/jubatus-go/internal/testkit/poll"
-	"github.com/jubatus/jubatus-go/internal/testkit/programtest"
+	"github.com/jubatus/jubatus-go/integration/testkit/envtest"
+	"github.com/jubatus/jubatus-go/integration/testkit/need"
+	"github.com/jubatus/jubatus-go/integration/testkit/poll"
+	"github.com/jubatus/jubatus-go/integration/testkit/programtest"
+	"github.com/jubatus/jubatus-go/integration/testkit/race"
 )
 
 // Timeout limits the wait for events that should happen immediately.

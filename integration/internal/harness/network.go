@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+	"github.com/jubatus/jubatus-go/integration/testkit/poll"
 )
 
 // Network is a network of machines, to which this process belongs, too.

@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/need"
+	"github.com/jubatus/jubatus-go/integration/testkit/need"
 )
 
 // What the original makes of 20 Newsgroups with TutorialConfig, on the kind of machine named in

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
-	"github.com/jubatus/jubatus-go/internal/testkit/rounding"
+	"github.com/jubatus/jubatus-go/integration/testkit/porttest"
+	"github.com/jubatus/jubatus-go/integration/testkit/rounding"
 )
 
 // Shell is the shell in which the commands of a page are typed.

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/docs"
-	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+	"github.com/jubatus/jubatus-go/integration/testkit/poll"
 )
 
 // TaughtServer starts a server with a starter configuration and makes calls, each a method and its arguments.

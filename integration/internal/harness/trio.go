@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/goal"
-	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+	"github.com/jubatus/jubatus-go/integration/testkit/goal"
+	"github.com/jubatus/jubatus-go/integration/testkit/poll"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 

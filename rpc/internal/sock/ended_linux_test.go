@@ -5,7 +5,7 @@ import (
 	"net"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+	"github.com/jubatus/jubatus-go/integration/testkit/poll"
 )
 
 // The end of a connection is noticed, with and without TLS, although bytes that

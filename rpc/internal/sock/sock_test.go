@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+	"github.com/jubatus/jubatus-go/integration/testkit/poll"
 )
 
 // waitLimit limits the wait for events that should happen immediately.

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/certtest"
+	"github.com/jubatus/jubatus-go/integration/testkit/certtest"
 )
 
 // tlsPair returns both ends of an encrypted connection.

@@ -1,6 +1,6 @@
 """Discards the predictions that hedges and retries leave on servers, which would learn them with a default label.
 
-Each attempt of predict carries an id. The Go package internal/wire/attemptid describes the protocol.
+Each attempt of predict carries an id. The Go package rpc/wire/attemptid describes the protocol.
 """
 
 import os

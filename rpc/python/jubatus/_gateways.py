@@ -1,6 +1,6 @@
 """The gateways of a pool: their sockets, their health, and the choice among them.
 
-The rules are those of the Go package internal/cluster/gateways.
+The rules are those of the Go package rpc/client/gateways.
 """
 
 import contextlib

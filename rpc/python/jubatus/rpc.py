@@ -17,7 +17,7 @@ _REQUEST, _RESPONSE, _NOTIFY = 0, 1, 2
 _PING = "__standing__"
 _CHUNK = 1 << 16
 _FRESH = 0.1  # seconds for which a connection that was open is assumed to stay so
-# The seconds for which a connection may be idle before an update. They are those of the Go package internal/idle.
+# The seconds for which a connection may be idle before an update. They are those of the Go package rpc/limits/idle.
 _PLAIN_IDLE = 0.5
 _ENCRYPTED_IDLE = 5.0
 _JUST_ANSWERED = 0.1  # seconds after an answer in which an update counts as following it at once

@@ -10,7 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/jubatus/jubatus-go/internal/activity"
-	"github.com/jubatus/jubatus-go/internal/cert"
+	"github.com/jubatus/jubatus-go/rpc/access/cert"
 )
 
 // scene is what happens at one time: which servers are registered, and the answers.

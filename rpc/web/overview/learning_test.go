@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/internal/activity"
-	"github.com/jubatus/jubatus-go/internal/wire/workload"
+	"github.com/jubatus/jubatus-go/rpc/wire/workload"
 )
 
 func TestTheLearningServerIsMarked(t *testing.T) {

@@ -8,8 +8,8 @@ import (
 	"sync"
 
 	"github.com/jubatus/jubatus-go/internal/activity"
-	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/rpc"
+	"github.com/jubatus/jubatus-go/rpc/access/cert"
 )
 
 // CallServers calls a method on all active servers of a cluster. It returns the

@@ -11,7 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 	"go.uber.org/goleak"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/envtest"
+	"github.com/jubatus/jubatus-go/integration/testkit/envtest"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 

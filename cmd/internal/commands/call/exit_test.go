@@ -5,8 +5,8 @@ import (
 	"strconv"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/outcometest"
-	"github.com/jubatus/jubatus-go/internal/wire/outcome"
+	"github.com/jubatus/jubatus-go/integration/testkit/outcometest"
+	"github.com/jubatus/jubatus-go/rpc/outcome"
 )
 
 // These are the exit codes of call and bench.

@@ -1,6 +1,6 @@
 package call
 
-import "github.com/jubatus/jubatus-go/internal/wire/outcome"
+import "github.com/jubatus/jubatus-go/rpc/outcome"
 
 // errorCode is what the output says about the outcome of a call that has failed.
 type errorCode string

@@ -3,7 +3,7 @@ package call
 import (
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/outcometest"
+	"github.com/jubatus/jubatus-go/integration/testkit/outcometest"
 )
 
 func TestRecordedOutcomes(t *testing.T) {

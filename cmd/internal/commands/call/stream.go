@@ -13,16 +13,16 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/connect"
-	"github.com/jubatus/jubatus-go/cmd/internal/progress"
-	"github.com/jubatus/jubatus-go/cmd/internal/retry"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/connect"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/display/progress"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/retry"
 	"github.com/jubatus/jubatus-go/internal/activity"
-	"github.com/jubatus/jubatus-go/internal/budget"
-	"github.com/jubatus/jubatus-go/internal/cluster/gateways"
 	"github.com/jubatus/jubatus-go/internal/wait"
-	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/rpc"
+	"github.com/jubatus/jubatus-go/rpc/client/gateways"
+	"github.com/jubatus/jubatus-go/rpc/limits/budget"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
+	"github.com/jubatus/jubatus-go/rpc/outcome"
 )
 
 const (

@@ -5,14 +5,14 @@ import (
 	"slices"
 	"time"
 
-	"github.com/jubatus/jubatus-go/coord/member"
+	"github.com/jubatus/jubatus-go/coord/ensemble"
 	"github.com/jubatus/jubatus-go/internal/activity"
-	"github.com/jubatus/jubatus-go/internal/cert"
+	"github.com/jubatus/jubatus-go/rpc/access/cert"
 )
 
 // withAuthority adds what is wrong with the authority, given the certificates that have issued this machine's. An invalid one is
 // the first problem, and replaces advice that cannot help. It is only a warning if the cluster works, so it never changes the exit code.
-func withAuthority(issuers []*x509.Certificate, now time.Time, problems []member.Problem, risks []activity.Risk) ([]member.Problem, []activity.Risk) {
+func withAuthority(issuers []*x509.Certificate, now time.Time, problems []ensemble.Problem, risks []activity.Risk) ([]ensemble.Problem, []activity.Risk) {
 	const ownAdvice = ". If the authority is your own, replace the files that --tls names"
 	lasts := func(c *x509.Certificate) bool { return cert.CheckTime(c, now) == nil && !endsSoon(c, now) }
 	if len(issuers) == 0 || slices.ContainsFunc(issuers, lasts) {
@@ -34,7 +34,7 @@ func withAuthority(issuers []*x509.Certificate, now time.Time, problems []member
 	for i := range problems {
 		problems[i].Do = "repair what is named above"
 	}
-	return slices.Insert(problems, 0, member.Problem{What: what, Do: remedy}), risks
+	return slices.Insert(problems, 0, ensemble.Problem{What: what, Do: remedy}), risks
 }
 
 // endsSoon reports whether an authority is in the last twentieth of its time, which counts as a month to a year. Replacing it

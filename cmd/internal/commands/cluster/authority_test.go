@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jubatus/jubatus-go/coord/member"
+	"github.com/jubatus/jubatus-go/coord/ensemble"
 )
 
 func TestAuthorityIsNamedInTime(t *testing.T) {
@@ -30,9 +30,9 @@ func TestAuthorityIsNamedInTime(t *testing.T) {
 		for _, months := range c.months {
 			issuers = append(issuers, endingIn(months))
 		}
-		var problems []member.Problem
+		var problems []ensemble.Problem
 		if c.broken {
-			problems = []member.Problem{{What: "no majority answers", Do: "recover"}}
+			problems = []ensemble.Problem{{What: "no majority answers", Do: "recover"}}
 		}
 
 		got := checkReport(withAuthority(issuers, now, problems, nil))

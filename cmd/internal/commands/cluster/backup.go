@@ -8,13 +8,13 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/command"
-	"github.com/jubatus/jubatus-go/cmd/internal/connect"
-	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/command"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/connect"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/coordination"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/stream"
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/internal/cluster/backup"
-	"github.com/jubatus/jubatus-go/internal/stream"
-	"github.com/jubatus/jubatus-go/internal/wire/outcome"
+	"github.com/jubatus/jubatus-go/learner/backup"
+	"github.com/jubatus/jubatus-go/rpc/outcome"
 )
 
 // backupOptions are the options of "cluster backup".

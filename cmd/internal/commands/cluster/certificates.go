@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/coord/member"
-	"github.com/jubatus/jubatus-go/internal/cert"
+	"github.com/jubatus/jubatus-go/coord/ensemble"
+	"github.com/jubatus/jubatus-go/rpc/access/cert"
 )
 
 const (
@@ -27,12 +27,12 @@ const (
 
 // certificates returns the problems with the certificates of this machine, of agents on
 // machines without a member, and of slots that do not answer. The survey has those of the others.
-func (r *run) certificates(s *member.Survey) []member.Problem {
+func (r *run) certificates(s *ensemble.Survey) []ensemble.Problem {
 	if r.cluster.TLS == nil {
 		return nil
 	}
 	if own := r.cluster.TLS.Certificate(); cert.CheckTime(own, time.Now()) != nil {
-		return []member.Problem{expiry("this machine", own, time.Now())} // others do not answer
+		return []ensemble.Problem{expiry("this machine", own, time.Now())} // others do not answer
 	}
 	var addrs []string
 	for _, a := range r.agentsBeside(s) {
@@ -43,7 +43,7 @@ func (r *run) certificates(s *member.Survey) []member.Problem {
 			addrs = append(addrs, addr)
 		}
 	}
-	problems := make([]member.Problem, len(addrs))
+	problems := make([]ensemble.Problem, len(addrs))
 	var all sync.WaitGroup
 	for i, addr := range addrs {
 		all.Go(func() {
@@ -53,15 +53,15 @@ func (r *run) certificates(s *member.Survey) []member.Problem {
 		})
 	}
 	all.Wait()
-	return slices.DeleteFunc(problems, func(p member.Problem) bool { return p == member.Problem{} })
+	return slices.DeleteFunc(problems, func(p ensemble.Problem) bool { return p == ensemble.Problem{} })
 }
 
 // agentsBeside returns the agents on machines without a member.
-func (r *run) agentsBeside(s *member.Survey) (agents []coord.Identity) {
+func (r *run) agentsBeside(s *ensemble.Survey) (agents []coord.Identity) {
 	if s.Ensemble == nil {
 		return nil
 	}
-	members, err := member.ParseSlots(strings.Join(s.Ensemble.Wanted, ","))
+	members, err := ensemble.ParseSlots(strings.Join(s.Ensemble.Wanted, ","))
 	if err != nil {
 		return nil
 	}
@@ -73,7 +73,7 @@ func (r *run) agentsBeside(s *member.Survey) (agents []coord.Identity) {
 		return nil // the survey shows why
 	}
 	return slices.DeleteFunc(agents, func(a coord.Identity) bool {
-		return slices.ContainsFunc(members, func(s member.Slot) bool { return s.Host == a.Host })
+		return slices.ContainsFunc(members, func(s ensemble.Slot) bool { return s.Host == a.Host })
 	})
 }
 
@@ -95,25 +95,25 @@ func presented(ctx context.Context, certs *cert.Folder, addr string) *x509.Certi
 }
 
 // expiry returns the problem of a certificate that is not valid or expires soon, or the zero Problem.
-func expiry(where string, c *x509.Certificate, now time.Time) member.Problem {
+func expiry(where string, c *x509.Certificate, now time.Time) ensemble.Problem {
 	left := c.NotAfter.Sub(now)
 	switch {
 	case now.Before(c.NotBefore):
-		return member.Problem{
+		return ensemble.Problem{
 			What: fmt.Sprintf("the certificate of %s %v", where, cert.CheckTime(c, now)),
 			Do:   "synchronize the clocks of all machines. \"jubatus up\" then replaces the certificate if its machine hosts a member",
 		}
 	case left <= 0:
-		return member.Problem{
+		return ensemble.Problem{
 			What: fmt.Sprintf("the certificate of %s has expired: no other machine accepts its connections", where),
 			Do: "check the clocks. On a machine that hosts a member, \"jubatus up\" renews it within a minute. Otherwise, run there what " +
 				"\"jubatus cert token\" prints on another machine, or replace the certificate if it is your own",
 		}
 	case left < expirySoon:
-		return member.Problem{
+		return ensemble.Problem{
 			What: fmt.Sprintf("the certificate of %s expires on %s", where, c.NotAfter.Local().Format("2006-01-02 15:04")),
 			Do:   "see in the log of \"jubatus up\" there why it was not renewed. If it is your own, replace the files that --tls names",
 		}
 	}
-	return member.Problem{}
+	return ensemble.Problem{}
 }

@@ -8,14 +8,14 @@ import (
 	"sync"
 	"time"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/addresses"
-	"github.com/jubatus/jubatus-go/cmd/internal/command"
-	"github.com/jubatus/jubatus-go/cmd/internal/connect"
-	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/addresses"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/command"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/connect"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/coordination"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/diagnosis"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/history"
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/coord/member"
+	"github.com/jubatus/jubatus-go/coord/ensemble"
 	"github.com/jubatus/jubatus-go/internal/activity"
 )
 
@@ -36,7 +36,7 @@ func (r *run) check(*location) error {
 
 	var risks []activity.Risk
 	if external || s.Ensemble != nil && s.Ensemble.Open {
-		var ofServers []member.Problem
+		var ofServers []ensemble.Problem
 		ofServers, risks = r.servers(s)
 		problems = append(problems, ofServers...)
 	}
@@ -68,7 +68,7 @@ func (r *run) lostAddress() *addresses.Loss {
 
 // checkEnsemble returns the problems of an ensemble. If a lost address cuts this machine off, their usual advice,
 // such as to start processes or to recover, would mislead. loss may be nil.
-func checkEnsemble(s *member.Survey, loss *addresses.Loss) []member.Problem {
+func checkEnsemble(s *ensemble.Survey, loss *addresses.Loss) []ensemble.Problem {
 	problems := s.Check()
 	if loss != nil && s.Ensemble == nil {
 		for i := range problems {
@@ -80,19 +80,19 @@ func checkEnsemble(s *member.Survey, loss *addresses.Loss) []member.Problem {
 
 // withLoss adds the loss of an address, which may be nil, as the first problem. It is only a warning if the cluster
 // has no problem, so it never changes the exit code.
-func withLoss(loss *addresses.Loss, problems []member.Problem, risks []activity.Risk) ([]member.Problem, []activity.Risk) {
+func withLoss(loss *addresses.Loss, problems []ensemble.Problem, risks []activity.Risk) ([]ensemble.Problem, []activity.Risk) {
 	switch {
 	case loss == nil:
 	case len(problems) == 0:
 		risks = append(risks, activity.Risk{What: loss.What, Remedy: loss.Remedy()})
 	default:
-		problems = slices.Insert(problems, 0, member.Problem{What: loss.What, Do: loss.Remedy()})
+		problems = slices.Insert(problems, 0, ensemble.Problem{What: loss.What, Do: loss.Remedy()})
 	}
 	return problems, risks
 }
 
 // checkReport returns the output of check. Warnings come last, because scripts read the first line.
-func checkReport(problems []member.Problem, risks []activity.Risk) string {
+func checkReport(problems []ensemble.Problem, risks []activity.Risk) string {
 	var text strings.Builder
 	add := func(what, remedy string) {
 		text.WriteString(activity.VisibleLines(fmt.Sprintf("%s\n    %s\n", what, remedy), 1000))
@@ -111,7 +111,7 @@ func checkReport(problems []member.Problem, risks []activity.Risk) string {
 }
 
 // servers returns the problems of the processes of all clusters, and the warnings.
-func (r *run) servers(s *member.Survey) (problems []member.Problem, risks []activity.Risk) {
+func (r *run) servers(s *ensemble.Survey) (problems []ensemble.Problem, risks []activity.Risk) {
 	err := r.withCoordinator(func(c coord.Coordinator) (err error) {
 		// All three wait some seconds for a server that does not answer.
 		var probes diagnosis.Probes
@@ -147,7 +147,7 @@ func (r *run) servers(s *member.Survey) (problems []member.Problem, risks []acti
 		return err
 	})
 	if err != nil {
-		problems = append(problems, member.Problem{
+		problems = append(problems, ensemble.Problem{
 			What: "the servers could not be checked: " + err.Error(),
 			Do:   "repair the coordination service if it has a problem, and check again",
 		})

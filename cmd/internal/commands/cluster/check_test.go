@@ -3,17 +3,17 @@ package cluster
 import (
 	"testing"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/addresses"
-	"github.com/jubatus/jubatus-go/coord/member"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/addresses"
+	"github.com/jubatus/jubatus-go/coord/ensemble"
 )
 
 // A lost address explains other problems, but does not make a check fail.
 func TestReportOfLostAddress(t *testing.T) {
 	loss := &addresses.Loss{What: "lost", Advice: "restart:", Commands: []string{"jubatus up"}}
-	silent := []member.Problem{{What: "silent", Do: "wait"}}
+	silent := []ensemble.Problem{{What: "silent", Do: "wait"}}
 	for _, test := range []struct {
 		loss     *addresses.Loss
-		problems []member.Problem
+		problems []ensemble.Problem
 		want     string
 	}{
 		{nil, nil, "nothing is wrong\n"},

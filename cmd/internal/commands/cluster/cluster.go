@@ -6,7 +6,7 @@ package cluster
 import (
 	"github.com/urfave/cli/v2"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/command"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/command"
 )
 
 // Command returns the command. members prints the members, like jubactl.

@@ -12,8 +12,8 @@ import (
 
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/fleet"
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/coord/ensemble"
 	"github.com/jubatus/jubatus-go/coord/etcd"
-	"github.com/jubatus/jubatus-go/coord/member"
 )
 
 // This file has the commands' parts for an etcd that Jubatus does not host.
@@ -26,9 +26,9 @@ const (
 )
 
 // external reports whether an etcd answers at an address of the list, but no slot.
-func (r *run) external(s *member.Survey) bool {
-	return len(s.Answers) == 0 && slices.ContainsFunc(member.Inspect(r.ctx, r.cluster.TLS, r.cluster.Slots, memberLimit),
-		func(m member.Report) bool { return m.Err == nil && m.Host == member.Process{} })
+func (r *run) external(s *ensemble.Survey) bool {
+	return len(s.Answers) == 0 && slices.ContainsFunc(ensemble.Inspect(r.ctx, r.cluster.TLS, r.cluster.Slots, memberLimit),
+		func(m ensemble.Report) bool { return m.Err == nil && m.Host == ensemble.Process{} })
 }
 
 // withEtcd calls f, also repeatedly, with a client that has the user's permissions.
@@ -65,11 +65,11 @@ func (r *run) exportDatabase(path string) error {
 	if err != nil {
 		return fmt.Errorf("back up the coordination data: %w", err)
 	}
-	return member.WriteDatabase(r.ctx, path, keys)
+	return ensemble.WriteDatabase(r.ctx, path, keys)
 }
 
 // checkExternal returns the problems of the members in the list.
-func (r *run) checkExternal() (problems []member.Problem) {
+func (r *run) checkExternal() (problems []ensemble.Problem) {
 	for _, slot := range r.cluster.Slots {
 		var status *clientv3.StatusResponse
 		var failed error
@@ -80,7 +80,7 @@ func (r *run) checkExternal() (problems []member.Problem) {
 			return nil
 		})
 		if err != nil {
-			return append(problems, member.Problem{What: "etcd cannot be used: " + err.Error(), Do: "see etcd's log, and etcdctl endpoint health"})
+			return append(problems, ensemble.Problem{What: "etcd cannot be used: " + err.Error(), Do: "see etcd's log, and etcdctl endpoint health"})
 		}
 		problems = append(problems, diagnoseMember(slot.Addr(), status, failed)...)
 	}
@@ -88,9 +88,9 @@ func (r *run) checkExternal() (problems []member.Problem) {
 }
 
 // diagnoseMember returns the problems of a member, given the result of asking for its status.
-func diagnoseMember(addr string, status *clientv3.StatusResponse, err error) (problems []member.Problem) {
+func diagnoseMember(addr string, status *clientv3.StatusResponse, err error) (problems []ensemble.Problem) {
 	add := func(what, do string) {
-		problems = append(problems, member.Problem{What: "etcd at " + addr + " " + what, Do: do})
+		problems = append(problems, ensemble.Problem{What: "etcd at " + addr + " " + what, Do: do})
 	}
 	const compact = "start etcd with --auto-compaction-retention 1h. To free space now: etcdctl compact REVISION, and etcdctl defrag"
 	if err != nil {

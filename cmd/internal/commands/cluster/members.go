@@ -10,9 +10,9 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/command"
-	"github.com/jubatus/jubatus-go/cmd/internal/connect"
-	"github.com/jubatus/jubatus-go/coord/member"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/command"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/connect"
+	"github.com/jubatus/jubatus-go/coord/ensemble"
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
@@ -33,8 +33,8 @@ func (o *membersOptions) print(c *cli.Context, jubactl func(args []string) int) 
 // changeOptions are the options of "cluster add", "remove" and "replace".
 type changeOptions struct {
 	location
-	wait  int           // seconds
-	slots []member.Slot // the arguments
+	wait  int             // seconds
+	slots []ensemble.Slot // the arguments
 }
 
 func (o *changeOptions) flags() []cli.Flag {
@@ -43,7 +43,7 @@ func (o *changeOptions) flags() []cli.Flag {
 }
 
 func (o *changeOptions) parse(args []string) (err error) {
-	o.slots, err = member.ParseSlots(strings.Join(args, ","))
+	o.slots, err = ensemble.ParseSlots(strings.Join(args, ","))
 	return err
 }
 
@@ -64,14 +64,14 @@ func (r *run) remove(o *changeOptions) error {
 }
 
 // after returns a run for the cluster as it is once some members are added and removed.
-func (r *run) after(add, remove []member.Slot) *run {
+func (r *run) after(add, remove []ensemble.Slot) *run {
 	next := *r
 	next.cluster.Slots = without(slices.Concat(r.cluster.Slots, add), remove)
 	return &next
 }
 
 // change adds and removes members, and waits for some seconds until the ensemble has followed.
-func (r *run) change(add, remove []member.Slot, seconds int) error {
+func (r *run) change(add, remove []ensemble.Slot, seconds int) error {
 	if err := r.serving().Change(r.ctx, add, remove); err != nil {
 		return err
 	}
@@ -96,8 +96,8 @@ func (r *run) change(add, remove []member.Slot, seconds int) error {
 }
 
 // without returns the remaining slots, at least one.
-func without(slots, remove []member.Slot) []member.Slot {
-	left := slices.DeleteFunc(slices.Clone(slots), func(s member.Slot) bool { return slices.Contains(remove, s) })
+func without(slots, remove []ensemble.Slot) []ensemble.Slot {
+	left := slices.DeleteFunc(slices.Clone(slots), func(s ensemble.Slot) bool { return slices.Contains(remove, s) })
 	if len(left) == 0 {
 		return slots
 	}
@@ -128,8 +128,8 @@ func (r *run) voters(o *votersOptions) error {
 // recoverOptions are the options of "cluster recover".
 type recoverOptions struct {
 	location
-	addresses string        // the text of --destroyed
-	destroyed []member.Slot // the members that it names
+	addresses string          // the text of --destroyed
+	destroyed []ensemble.Slot // the members that it names
 }
 
 func (o *recoverOptions) flags() []cli.Flag {
@@ -138,13 +138,13 @@ func (o *recoverOptions) flags() []cli.Flag {
 
 func (o *recoverOptions) parse([]string) (err error) {
 	if o.addresses != "" {
-		o.destroyed, err = member.ParseSlots(o.addresses)
+		o.destroyed, err = ensemble.ParseSlots(o.addresses)
 	}
 	return err
 }
 
 func (r *run) recover(o *recoverOptions) error {
-	return r.rebuild(func() (string, error) { return member.Recover(r.ctx, o.config(r.cluster), o.destroyed) })
+	return r.rebuild(func() (string, error) { return ensemble.Recover(r.ctx, o.config(r.cluster), o.destroyed) })
 }
 
 func (r *run) close(*location) error {

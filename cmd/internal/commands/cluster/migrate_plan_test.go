@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/internal/cluster/backup"
-	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
+	"github.com/jubatus/jubatus-go/coord/records/wanted"
+	"github.com/jubatus/jubatus-go/learner/backup"
 )
 
 func TestPlanMigration(t *testing.T) {

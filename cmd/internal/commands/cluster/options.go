@@ -5,8 +5,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/connect"
-	"github.com/jubatus/jubatus-go/coord/member"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/connect"
+	"github.com/jubatus/jubatus-go/coord/ensemble"
 )
 
 // This file has the options that several commands share. The struct of each command is beside its action.
@@ -42,8 +42,8 @@ func (*location) parse([]string) error { return nil }
 func (*location) find(c *cli.Context) (connect.Cluster, error) { return connect.FindCluster(c) }
 
 // config describes a cluster and this machine's member of it.
-func (o *location) config(cluster connect.Cluster) member.Config {
-	config := member.Config{Slots: cluster.Slots, TLS: cluster.TLS, Dir: o.coordDir, SlotFlag: o.coordSlot}
+func (o *location) config(cluster connect.Cluster) ensemble.Config {
+	config := ensemble.Config{Slots: cluster.Slots, TLS: cluster.TLS, Dir: o.coordDir, SlotFlag: o.coordSlot}
 	if own := cluster.Own; own != nil {
 		config.Dir = cmp.Or(config.Dir, own.Data())
 		config.SlotFlag = cmp.Or(config.SlotFlag, own.Slot())

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/connect"
-	"github.com/jubatus/jubatus-go/coord/member"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/connect"
+	"github.com/jubatus/jubatus-go/coord/ensemble"
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
@@ -39,7 +39,7 @@ func (r *run) rebuild(prepare func() (slot string, err error)) error {
 
 // rebuilt reports whether an ensemble serves that no slot had before, with a member in each of its slots
 // that had a process then. Members may have to wait for an absent slot before they vote.
-func rebuilt(before, now *member.Survey) bool {
+func rebuilt(before, now *ensemble.Survey) bool {
 	e := now.Ensemble
 	if e == nil {
 		return false
@@ -49,7 +49,7 @@ func rebuilt(before, now *member.Survey) bool {
 		if a.Member != nil && a.Member.Ensemble.ID == e.ID || a.Record != nil && a.Record.Ensemble == e.ID {
 			return false
 		}
-		joined := slices.ContainsFunc(e.Members, func(m member.Member) bool { return m.Address == address && (absent || !m.Learner) })
+		joined := slices.ContainsFunc(e.Members, func(m ensemble.Member) bool { return m.Address == address && (absent || !m.Learner) })
 		if slices.Contains(e.Wanted, address) && !joined {
 			return false
 		}

@@ -13,19 +13,19 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/connect"
-	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/connect"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/coordination"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/fleet"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/history"
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/coord/member"
+	"github.com/jubatus/jubatus-go/coord/ensemble"
+	"github.com/jubatus/jubatus-go/coord/records/versions"
+	"github.com/jubatus/jubatus-go/coord/records/wanted"
 	"github.com/jubatus/jubatus-go/internal/activity"
-	"github.com/jubatus/jubatus-go/internal/cert"
-	"github.com/jubatus/jubatus-go/internal/cluster/backup"
-	"github.com/jubatus/jubatus-go/internal/cluster/versions"
-	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/shell"
 	"github.com/jubatus/jubatus-go/internal/version"
+	"github.com/jubatus/jubatus-go/learner/backup"
+	"github.com/jubatus/jubatus-go/rpc/access/cert"
 )
 
 // restoreOptions are the options of "cluster restore".
@@ -98,7 +98,7 @@ func (r *run) restoreFrom(a *backup.Archive, o *restoreOptions) error {
 			err = copyArchive(a, own.Sources(), source.File)
 		}
 		if err == nil {
-			slot, err = member.Restore(r.ctx, o.config(r.cluster), database, o.force)
+			slot, err = ensemble.Restore(r.ctx, o.config(r.cluster), database, o.force)
 		}
 		if err != nil && len(restored) > 0 {
 			_ = os.Remove(own.Sources().Path(source.File)) // the agent does it later
@@ -125,7 +125,7 @@ func (r *run) restoreFrom(a *backup.Archive, o *restoreOptions) error {
 
 // checkReleases returns an error if a machine is known to run a release that is too old. Other errors do not count,
 // because a restore also repairs a service that has failed.
-func (r *run) checkReleases(now *member.Survey) error {
+func (r *run) checkReleases(now *ensemble.Survey) error {
 	if now.Ensemble == nil {
 		return nil
 	}
@@ -138,7 +138,7 @@ func (r *run) checkReleases(now *member.Survey) error {
 
 // keepPresent keeps a version of each wanted model that a restore with --force is about to replace, and returns their
 // record. That is empty if the coordination service does not answer.
-func (r *run) keepPresent(now *member.Survey, o *restoreOptions) (present wanted.Record) {
+func (r *run) keepPresent(now *ensemble.Survey, o *restoreOptions) (present wanted.Record) {
 	if now.Ensemble == nil || !o.force {
 		return present
 	}
@@ -179,7 +179,7 @@ func copyArchive(a *backup.Archive, to wanted.Files, file string) error {
 
 // addSource changes the wanted models in a backup's database so that they begin with the backup's models,
 // and returns those that do. It drops the certificates of another cluster, whose machines would be listed as absent.
-func (r *run) addSource(a *backup.Archive, database string, source wanted.Source, now *member.Survey, present wanted.Record,
+func (r *run) addSource(a *backup.Archive, database string, source wanted.Source, now *ensemble.Survey, present wanted.Record,
 	o *restoreOptions,
 ) (restored map[string]wanted.Model, err error) {
 	var foreign bool

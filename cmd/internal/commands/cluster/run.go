@@ -7,14 +7,14 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/command"
-	"github.com/jubatus/jubatus-go/cmd/internal/connect"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/command"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/connect"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/display/progress"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/stream"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/diagnosis"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/fleet"
-	"github.com/jubatus/jubatus-go/cmd/internal/progress"
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/coord/member"
-	"github.com/jubatus/jubatus-go/internal/stream"
+	"github.com/jubatus/jubatus-go/coord/ensemble"
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
@@ -80,10 +80,10 @@ func (r *run) withCoordinator(f func(c coord.Coordinator) error) error {
 	return r.cluster.With(r.ctx, f)
 }
 
-func (r *run) look() *member.Survey { return r.cluster.Look(r.ctx) }
+func (r *run) look() *ensemble.Survey { return r.cluster.Look(r.ctx) }
 
 // serving is like look, but waits while the members elect a leader.
-func (r *run) serving() *member.Survey {
+func (r *run) serving() *ensemble.Survey {
 	deadline := time.Now().Add(electionLimit)
 	for {
 		s := r.look()

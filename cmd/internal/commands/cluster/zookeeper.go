@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/coord/member"
-	"github.com/jubatus/jubatus-go/internal/cluster/backup"
+	"github.com/jubatus/jubatus-go/coord/ensemble"
+	"github.com/jubatus/jubatus-go/learner/backup"
 )
 
 // backUpZooKeeper writes a backup of the named clusters on ZooKeeper, or of all, to a path.
@@ -43,5 +43,5 @@ func (r *run) exportConfigs(c coord.Coordinator, named []backup.Cluster, path st
 			keys[coord.ConfigPath(config.Type, config.Name)] = string(config.Text)
 		}
 	}
-	return member.WriteDatabase(r.ctx, path, keys)
+	return ensemble.WriteDatabase(r.ctx, path, keys)
 }

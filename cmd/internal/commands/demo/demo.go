@@ -17,11 +17,11 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/command"
-	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/command"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/coordination"
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/coord/ensemble"
 	"github.com/jubatus/jubatus-go/coord/etcd"
-	"github.com/jubatus/jubatus-go/coord/member"
 	"github.com/jubatus/jubatus-go/internal/shell"
 )
 
@@ -121,7 +121,7 @@ func run(ctx context.Context, out io.Writer, keep bool) (err error) {
 func introduce(ctx context.Context, out io.Writer, f *fleet) error {
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
-	c, err := etcd.Open(ctx, etcd.Config{Endpoints: member.Addrs(f.slots), Logger: slog.New(slog.DiscardHandler)})
+	c, err := etcd.Open(ctx, etcd.Config{Endpoints: ensemble.Addrs(f.slots), Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		return fmt.Errorf("connect to the cluster: %w", err)
 	}
@@ -180,7 +180,7 @@ Look at etcd's members, its leader and its keys:
   %[8]s --endpoints %[5]s get --prefix /jubatus --keys-only
 Its logs are in %[6]s. Stop it:
   kill %[7]s && sleep 15 && rm -r %[6]s
-`, shell.Quote(f.self), f.proxyList(), name, typ, member.String(f.slots), shell.Quote(f.dir), strings.Join(f.pids(), " "), etcdctl(os.Environ()))
+`, shell.Quote(f.self), f.proxyList(), name, typ, ensemble.String(f.slots), shell.Quote(f.dir), strings.Join(f.pids(), " "), etcdctl(os.Environ()))
 }
 
 // etcdctl returns the command that runs etcdctl without an environment's settings for another cluster.

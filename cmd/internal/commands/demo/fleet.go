@@ -16,8 +16,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
-	"github.com/jubatus/jubatus-go/coord/member"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/coordination"
+	"github.com/jubatus/jubatus-go/coord/ensemble"
 	"github.com/jubatus/jubatus-go/docs"
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
@@ -32,7 +32,7 @@ var showOptions = []string{"--interval_sec", "0", "--interval_count", "0", "--zo
 type fleet struct {
 	dir     string
 	self    string // the program
-	slots   []member.Slot
+	slots   []ensemble.Slot
 	nodes   []*node
 	proxies []*node // one for each node, in the same order
 }
@@ -41,7 +41,7 @@ type fleet struct {
 type node struct {
 	name    string
 	port    int
-	slot    string   // the member's address, or member.SlotNone
+	slot    string   // the member's address, or ensemble.SlotNone
 	disk    string   // the folder with the data of the server and the member; set by launch
 	process *process // nil while it should not run
 }
@@ -55,7 +55,7 @@ func (n *node) kill() ([]string, error) {
 	pids, err := n.process.kill()
 	n.process = nil
 	// Only its parent can wait for a member, but its port closes when it has ended.
-	for end := time.Now().Add(callTimeout); n.slot != member.SlotNone && !isFree(n.slot); time.Sleep(pollPeriod) {
+	for end := time.Now().Add(callTimeout); n.slot != ensemble.SlotNone && !isFree(n.slot); time.Sleep(pollPeriod) {
 		if time.Now().After(end) {
 			return pids, errors.Join(err, fmt.Errorf("%s is still in use", n.slot))
 		}
@@ -82,10 +82,10 @@ func newFleet(dir string, keep bool) (*fleet, error) {
 	f := &fleet{dir: dir, self: self}
 	for i := range servers {
 		port := first + 4*i
-		slot := member.Slot{Host: host, Port: port + 1, PeerPort: port + 2}
+		slot := ensemble.Slot{Host: host, Port: port + 1, PeerPort: port + 2}
 		f.slots = append(f.slots, slot)
 		f.nodes = append(f.nodes, &node{name: fmt.Sprint("node ", i+1), port: port, slot: slot.Addr()})
-		f.proxies = append(f.proxies, &node{name: fmt.Sprint("proxy ", i+1), port: port + 3, slot: member.SlotNone})
+		f.proxies = append(f.proxies, &node{name: fmt.Sprint("proxy ", i+1), port: port + 3, slot: ensemble.SlotNone})
 	}
 	return f, nil
 }
@@ -155,7 +155,7 @@ func (f *fleet) launchServer(n *node, args ...string) error {
 func (f *fleet) launch(program string, n *node, args ...string) (err error) {
 	port := strconv.Itoa(n.port)
 	n.disk = filepath.Join(f.dir, program+"_"+port)
-	common := []string{program, "-b", host, "-p", port, "--cluster", member.String(f.slots), "--coord_slot", n.slot, "--coord_dir", n.disk}
+	common := []string{program, "-b", host, "-p", port, "--cluster", ensemble.String(f.slots), "--coord_slot", n.slot, "--coord_dir", n.disk}
 
 	// The nodes share an address, so they need names to count as different machines.
 	env := append(os.Environ(), coordination.MachineVariable+"="+n.name)
@@ -235,7 +235,7 @@ func (n *node) ready(ctx context.Context) error {
 // awaitLeader returns the node of etcd's leader, once the members of all started nodes vote.
 func (f *fleet) awaitLeader(ctx context.Context) (leader *node, err error) {
 	err = f.until(ctx, func(ctx context.Context) error {
-		answers := member.Ask(ctx, nil, member.Addrs(f.slots))
+		answers := ensemble.Ask(ctx, nil, ensemble.Addrs(f.slots))
 		leader = nil
 		for _, n := range f.nodes {
 			switch a := answers[n.slot]; {

@@ -10,10 +10,10 @@ import (
 	"slices"
 	"syscall"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/option"
-	"github.com/jubatus/jubatus-go/internal/stream"
-	"github.com/jubatus/jubatus-go/learner/config"
-	"github.com/jubatus/jubatus-go/learner/modelfile"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/option"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/stream"
+	"github.com/jubatus/jubatus-go/learner/disk/modelfile"
+	"github.com/jubatus/jubatus-go/learner/engine/config"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 

@@ -13,12 +13,12 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/docs"
-	"github.com/jubatus/jubatus-go/internal/testkit/calltest"
-	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
+	"github.com/jubatus/jubatus-go/integration/testkit/calltest"
+	"github.com/jubatus/jubatus-go/integration/testkit/goldentest"
+	"github.com/jubatus/jubatus-go/learner/disk/modelfile"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/engines"
-	"github.com/jubatus/jubatus-go/learner/modelfile"
-	"github.com/jubatus/jubatus-go/learner/service"
+	"github.com/jubatus/jubatus-go/rpc/service"
 )
 
 const (

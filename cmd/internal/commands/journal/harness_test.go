@@ -15,10 +15,10 @@ import (
 	"github.com/urfave/cli/v2"
 	"go.uber.org/goleak"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/calltest"
+	"github.com/jubatus/jubatus-go/integration/testkit/calltest"
 	"github.com/jubatus/jubatus-go/learner"
+	"github.com/jubatus/jubatus-go/learner/disk/modelfile"
 	"github.com/jubatus/jubatus-go/learner/engines"
-	"github.com/jubatus/jubatus-go/learner/modelfile"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )

@@ -14,11 +14,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/calltest"
+	"github.com/jubatus/jubatus-go/integration/testkit/calltest"
 	"github.com/jubatus/jubatus-go/learner"
-	"github.com/jubatus/jubatus-go/learner/durable"
-	"github.com/jubatus/jubatus-go/learner/modelfile"
-	"github.com/jubatus/jubatus-go/learner/service"
+	"github.com/jubatus/jubatus-go/learner/disk/durable"
+	"github.com/jubatus/jubatus-go/learner/disk/modelfile"
+	"github.com/jubatus/jubatus-go/rpc/service"
 )
 
 const statistics = `{"window_size": 100000}`

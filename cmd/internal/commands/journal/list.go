@@ -13,11 +13,11 @@ import (
 	"golang.org/x/term"
 
 	"github.com/jubatus/jubatus-go/internal/activity"
-	"github.com/jubatus/jubatus-go/internal/wire/positions"
-	"github.com/jubatus/jubatus-go/learner/durable"
-	"github.com/jubatus/jubatus-go/learner/service"
-	"github.com/jubatus/jubatus-go/learner/service/jsonwire"
+	"github.com/jubatus/jubatus-go/learner/disk/durable"
+	"github.com/jubatus/jubatus-go/rpc/jsonwire"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
+	"github.com/jubatus/jubatus-go/rpc/service"
+	"github.com/jubatus/jubatus-go/rpc/wire/positions"
 )
 
 // lister prints records, one in a line.

@@ -5,8 +5,8 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/option"
-	"github.com/jubatus/jubatus-go/learner/checkpoint"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/option"
+	"github.com/jubatus/jubatus-go/learner/disk/checkpoint"
 )
 
 // point is a point in a journal: before a record, or before everything from a time on.

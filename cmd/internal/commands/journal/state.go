@@ -7,11 +7,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/jubatus/jubatus-go/learner/checkpoint"
-	"github.com/jubatus/jubatus-go/learner/durable"
+	"github.com/jubatus/jubatus-go/learner/disk/checkpoint"
+	"github.com/jubatus/jubatus-go/learner/disk/durable"
+	"github.com/jubatus/jubatus-go/learner/disk/journal"
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/journal"
-	"github.com/jubatus/jubatus-go/learner/service"
+	"github.com/jubatus/jubatus-go/rpc/service"
 )
 
 // state is a state directory at one moment.

@@ -6,12 +6,12 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/coordination"
+	"github.com/jubatus/jubatus-go/cmd/internal/commands/jubactl/control"
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/coord/member"
-	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
+	"github.com/jubatus/jubatus-go/coord/ensemble"
+	"github.com/jubatus/jubatus-go/coord/records/wanted"
 	"github.com/jubatus/jubatus-go/visor"
-	"github.com/jubatus/jubatus-go/visor/control"
 )
 
 // command is a value of --cmd.
@@ -139,14 +139,14 @@ func (r *run) members(ctx context.Context) error {
 	if r.location.Cluster == "" {
 		return errors.New("members are those of --cluster; ask ZooKeeper's with its own tools")
 	}
-	slots, err := member.ParseSlots(r.location.Cluster)
+	slots, err := ensemble.ParseSlots(r.location.Cluster)
 	if err != nil {
 		return err
 	}
-	if chosen := member.Look(ctx, r.location.TLS, slots).Chosen(); chosen != nil {
+	if chosen := ensemble.Look(ctx, r.location.TLS, slots).Chosen(); chosen != nil {
 		slots = chosen // the list may name machines that are only clients
 	}
-	all, complete := ensemble(member.Inspect(ctx, r.location.TLS, slots, callTimeout/2))
+	all, complete := slotsOf(ensemble.Inspect(ctx, r.location.TLS, slots, callTimeout/2))
 	if err := r.print(all, func() string { return membersText(all) }); err != nil {
 		return err
 	}

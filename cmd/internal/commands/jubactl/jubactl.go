@@ -16,11 +16,11 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
-	"github.com/jubatus/jubatus-go/cmd/internal/logging"
-	"github.com/jubatus/jubatus-go/cmd/internal/option"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/coordination"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/logging"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/option"
+	"github.com/jubatus/jubatus-go/cmd/internal/commands/jubactl/control"
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/visor/control"
 )
 
 // callTimeout limits calls that return at once.

@@ -12,11 +12,11 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/coordination"
+	"github.com/jubatus/jubatus-go/cmd/internal/commands/jubactl/control"
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/coord/member"
-	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
-	"github.com/jubatus/jubatus-go/visor/control"
+	"github.com/jubatus/jubatus-go/coord/ensemble"
+	"github.com/jubatus/jubatus-go/integration/testkit/coordtest"
 )
 
 // tool runs commands against a service in memory.
@@ -133,13 +133,13 @@ func TestList(t *testing.T) {
 }
 
 func TestMembers(t *testing.T) {
-	slots, err := member.ParseSlots("10.0.0.1,10.0.0.2,10.0.0.3")
+	slots, err := ensemble.ParseSlots("10.0.0.1,10.0.0.2,10.0.0.3")
 	if err != nil {
 		t.Fatal(err)
 	}
 	since := time.Date(2026, 1, 2, 3, 4, 5, 0, time.Local)
-	all, complete := ensemble([]member.Report{
-		{Slot: slots[0], Host: member.Process{Program: "jubavisor", PID: 42, Since: since}, Version: "3.7.3", Leader: true, Size: 20 << 10},
+	all, complete := slotsOf([]ensemble.Report{
+		{Slot: slots[0], Host: ensemble.Process{Program: "jubavisor", PID: 42, Since: since}, Version: "3.7.3", Leader: true, Size: 20 << 10},
 		{Slot: slots[1], Version: "3.5.0", Size: 30 << 20},
 		{Slot: slots[2], Err: errors.New("unreachable")},
 	})

@@ -7,10 +7,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/display"
-	"github.com/jubatus/jubatus-go/coord/member"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/display"
+	"github.com/jubatus/jubatus-go/cmd/internal/commands/jubactl/control"
+	"github.com/jubatus/jubatus-go/coord/ensemble"
 	"github.com/jubatus/jubatus-go/internal/activity"
-	"github.com/jubatus/jubatus-go/visor/control"
 )
 
 // maxLine is the maximum length of a line in a listing.
@@ -80,19 +80,19 @@ func listText(all []control.Count) string {
 
 // slot describes a member of the ensemble.
 type slot struct {
-	Slot    string          `json:"slot"`
-	Host    *member.Process `json:"host"` // null if there is none or if it runs another etcd
-	Leader  bool            `json:"leader"`
-	Learner bool            `json:"learner,omitempty"`
-	Version string          `json:"version"`
-	Size    int64           `json:"db_size"`
-	InUse   int64           `json:"db_size_in_use"`
-	Error   string          `json:"error,omitempty"`
+	Slot    string            `json:"slot"`
+	Host    *ensemble.Process `json:"host"` // null if there is none or if it runs another etcd
+	Leader  bool              `json:"leader"`
+	Learner bool              `json:"learner,omitempty"`
+	Version string            `json:"version"`
+	Size    int64             `json:"db_size"`
+	InUse   int64             `json:"db_size_in_use"`
+	Error   string            `json:"error,omitempty"`
 }
 
-// ensemble describes all members, and reports whether all of them have
+// slotsOf describes all members, and reports whether all of them have
 // answered.
-func ensemble(reports []member.Report) (all []slot, complete bool) {
+func slotsOf(reports []ensemble.Report) (all []slot, complete bool) {
 	complete = true
 	for _, r := range reports {
 		s := slot{Slot: r.Slot.String(), Leader: r.Leader, Learner: r.Learner, Version: r.Version, Size: r.Size, InUse: r.InUse}

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/kafkatest"
+	"github.com/jubatus/jubatus-go/integration/testkit/kafkatest"
 )
 
 // Each refusal names its cause and writes no file, and its option makes the command succeed.

@@ -16,7 +16,7 @@ import (
 	"golang.org/x/text/encoding/japanese"
 	"golang.org/x/text/encoding/unicode"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/kafkatest"
+	"github.com/jubatus/jubatus-go/integration/testkit/kafkatest"
 )
 
 func inEncoding(t *testing.T, e encoding.Encoding, text string) string {

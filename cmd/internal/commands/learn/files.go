@@ -11,15 +11,15 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/display"
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/report"
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/training"
-	"github.com/jubatus/jubatus-go/internal/cluster/gateways"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/display"
+	"github.com/jubatus/jubatus-go/cmd/internal/dataset"
+	"github.com/jubatus/jubatus-go/cmd/internal/training"
+	"github.com/jubatus/jubatus-go/cmd/internal/training/examples"
+	"github.com/jubatus/jubatus-go/cmd/internal/training/report"
 	"github.com/jubatus/jubatus-go/internal/files"
 	"github.com/jubatus/jubatus-go/internal/shell"
-	"github.com/jubatus/jubatus-go/learner/modelfile"
+	"github.com/jubatus/jubatus-go/learner/disk/modelfile"
+	"github.com/jubatus/jubatus-go/rpc/client/gateways"
 )
 
 // The files of a run are its prefix with these extensions.

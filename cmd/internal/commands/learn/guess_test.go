@@ -12,14 +12,14 @@ import (
 	"github.com/parquet-go/parquet-go"
 	"github.com/xuri/excelize/v2"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/estimator"
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
+	"github.com/jubatus/jubatus-go/cmd/internal/dataset"
+	"github.com/jubatus/jubatus-go/cmd/internal/dataset/table"
+	"github.com/jubatus/jubatus-go/cmd/internal/training/estimator"
+	"github.com/jubatus/jubatus-go/cmd/internal/training/examples"
 	"github.com/jubatus/jubatus-go/learner/embedded"
-	"github.com/jubatus/jubatus-go/learner/service"
-	"github.com/jubatus/jubatus-go/learner/service/jsonwire"
 	"github.com/jubatus/jubatus-go/rpc/client"
+	"github.com/jubatus/jubatus-go/rpc/jsonwire"
+	"github.com/jubatus/jubatus-go/rpc/service"
 )
 
 const (

@@ -1,8 +1,8 @@
 package learn
 
 import (
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
+	"github.com/jubatus/jubatus-go/cmd/internal/dataset/table"
+	"github.com/jubatus/jubatus-go/cmd/internal/training/examples"
 )
 
 // checkHistory returns an error if --history names a column for which the model would keep none.

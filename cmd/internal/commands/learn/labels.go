@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"sync"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
+	"github.com/jubatus/jubatus-go/cmd/internal/dataset"
 )
 
 // marksWithoutNA are the usual marks for missing values, except the one that is also North America and Namibia.

@@ -5,7 +5,7 @@ import (
 	"runtime/debug"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/envtest"
+	"github.com/jubatus/jubatus-go/integration/testkit/envtest"
 )
 
 func TestMain(m *testing.M) {

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
+	"github.com/jubatus/jubatus-go/cmd/internal/dataset/rowdata"
 )
 
 func TestAWrappedHeaderCanBeNamed(t *testing.T) {

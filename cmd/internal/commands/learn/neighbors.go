@@ -6,7 +6,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
+	"github.com/jubatus/jubatus-go/cmd/internal/training/examples"
 )
 
 var errNeighborsOfTopic = errors.New("a nearest neighbor model learns files and pipes, but no topic")

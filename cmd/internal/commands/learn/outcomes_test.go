@@ -13,7 +13,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/kafkatest"
+	"github.com/jubatus/jubatus-go/integration/testkit/kafkatest"
 	"github.com/jubatus/jubatus-go/learner/embedded"
 	"github.com/jubatus/jubatus-go/rpc/client"
 )

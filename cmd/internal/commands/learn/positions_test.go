@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/kafkatest"
+	"github.com/jubatus/jubatus-go/integration/testkit/kafkatest"
 )
 
 // A nightly job succeeds however little has arrived, and its model has each record once.

@@ -10,9 +10,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/score"
+	"github.com/jubatus/jubatus-go/cmd/internal/training/score"
 	"github.com/jubatus/jubatus-go/docs"
-	"github.com/jubatus/jubatus-go/internal/testkit/need"
+	"github.com/jubatus/jubatus-go/integration/testkit/need"
 )
 
 // predicted runs predict, and returns the records of its output and its standard error.

@@ -10,16 +10,16 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/display"
-	"github.com/jubatus/jubatus-go/cmd/internal/progress"
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/estimator"
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/ratings"
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/report"
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/training"
-	"github.com/jubatus/jubatus-go/learner/config"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/display"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/display/progress"
+	"github.com/jubatus/jubatus-go/cmd/internal/dataset"
+	"github.com/jubatus/jubatus-go/cmd/internal/dataset/table"
+	"github.com/jubatus/jubatus-go/cmd/internal/training"
+	"github.com/jubatus/jubatus-go/cmd/internal/training/estimator"
+	"github.com/jubatus/jubatus-go/cmd/internal/training/examples"
+	"github.com/jubatus/jubatus-go/cmd/internal/training/ratings"
+	"github.com/jubatus/jubatus-go/cmd/internal/training/report"
+	"github.com/jubatus/jubatus-go/learner/engine/config"
 	"github.com/jubatus/jubatus-go/rpc/client"
 )
 

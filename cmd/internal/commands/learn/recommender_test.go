@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/ratings"
+	"github.com/jubatus/jubatus-go/cmd/internal/training/ratings"
 )
 
 // rankingTest runs learn, and returns the result of its test.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/learner/modelfile"
+	"github.com/jubatus/jubatus-go/learner/disk/modelfile"
 )
 
 func fileText(t *testing.T, name string) string {

@@ -8,12 +8,12 @@ import (
 	"slices"
 	"syscall"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/ratings"
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/report"
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/training"
+	"github.com/jubatus/jubatus-go/cmd/internal/training"
+	"github.com/jubatus/jubatus-go/cmd/internal/training/ratings"
+	"github.com/jubatus/jubatus-go/cmd/internal/training/report"
 	"github.com/jubatus/jubatus-go/internal/files"
-	"github.com/jubatus/jubatus-go/learner/modelfile"
-	"github.com/jubatus/jubatus-go/learner/saves"
+	"github.com/jubatus/jubatus-go/learner/disk/modelfile"
+	"github.com/jubatus/jubatus-go/learner/disk/saves"
 )
 
 // output is a file to write.

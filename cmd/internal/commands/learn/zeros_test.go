@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/score"
-	"github.com/jubatus/jubatus-go/internal/testkit/need"
+	"github.com/jubatus/jubatus-go/cmd/internal/training/score"
+	"github.com/jubatus/jubatus-go/integration/testkit/need"
 )
 
 // sparseTable returns the same rows in LIBSVM text, in that with all zeros written, and as CSV. The

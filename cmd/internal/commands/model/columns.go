@@ -5,11 +5,11 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/display"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/display"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/fleet"
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/internal/wire/declared"
-	"github.com/jubatus/jubatus-go/learner/config"
+	"github.com/jubatus/jubatus-go/learner/engine/config"
+	"github.com/jubatus/jubatus-go/learner/engine/config/declared"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/ledgertest"
+	"github.com/jubatus/jubatus-go/integration/testkit/ledgertest"
 )
 
 func TestCommandsNameTheConfigurationsDifference(t *testing.T) {

@@ -10,12 +10,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/display"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/display"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/diagnosis"
-	"github.com/jubatus/jubatus-go/coord/member"
-	"github.com/jubatus/jubatus-go/internal/cert"
-	"github.com/jubatus/jubatus-go/internal/cluster/issued"
-	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
+	"github.com/jubatus/jubatus-go/coord/ensemble"
+	"github.com/jubatus/jubatus-go/coord/records/issued"
+	"github.com/jubatus/jubatus-go/coord/records/wanted"
+	"github.com/jubatus/jubatus-go/rpc/access/cert"
 )
 
 // machine is the state of a machine.
@@ -40,7 +40,7 @@ type site struct {
 	record    wanted.Record
 	connected []wanted.Machine
 	certs     []issued.Certificate
-	survey    *member.Survey
+	survey    *ensemble.Survey
 }
 
 func (r *run) site(ctx context.Context) (s site, err error) {

@@ -6,7 +6,7 @@ package model
 import (
 	"github.com/urfave/cli/v2"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/command"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/command"
 )
 
 // Command returns the command "jubatus model".

@@ -4,17 +4,17 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/coord/member"
-	"github.com/jubatus/jubatus-go/internal/cert"
-	"github.com/jubatus/jubatus-go/internal/cluster/issued"
-	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
+	"github.com/jubatus/jubatus-go/coord/ensemble"
+	"github.com/jubatus/jubatus-go/coord/records/issued"
+	"github.com/jubatus/jubatus-go/coord/records/wanted"
+	"github.com/jubatus/jubatus-go/rpc/access/cert"
 )
 
 func TestAbsentMachinesWithOneAddress(t *testing.T) {
 	s := site{
 		certs:  []issued.Certificate{{Name: "a", Role: cert.Node, Address: "10.0.0.1"}, {Name: "b", Role: cert.Node, Address: "10.0.0.1"}},
 		record: wanted.Record{Models: map[string]wanted.Model{"mail": {Machines: map[string]int{"b": 1}}}},
-		survey: &member.Survey{Ensemble: &member.Ensemble{Members: []member.Member{{Address: "10.0.0.1:2379"}}}},
+		survey: &ensemble.Survey{Ensemble: &ensemble.Ensemble{Members: []ensemble.Member{{Address: "10.0.0.1:2379"}}}},
 	}
 	a, b := s.machines()[0], s.machines()[1]
 	if a.Member != "unknown" || b.Member != "unknown" {

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/progress"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/display/progress"
 )
 
 // confirm returns an error unless the user agrees to a loss. Without --yes, a script fails here, so a command that a release

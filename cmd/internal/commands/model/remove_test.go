@@ -16,21 +16,21 @@ import (
 
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/fleet"
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/coord/member"
-	"github.com/jubatus/jubatus-go/internal/cert"
-	"github.com/jubatus/jubatus-go/internal/cluster/issued"
-	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
-	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
-	"github.com/jubatus/jubatus-go/internal/testkit/certtest"
-	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
-	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
+	"github.com/jubatus/jubatus-go/coord/ensemble"
+	"github.com/jubatus/jubatus-go/coord/records/issued"
+	"github.com/jubatus/jubatus-go/coord/records/manifest"
+	"github.com/jubatus/jubatus-go/coord/records/wanted"
+	"github.com/jubatus/jubatus-go/integration/testkit/certtest"
+	"github.com/jubatus/jubatus-go/integration/testkit/coordtest"
+	"github.com/jubatus/jubatus-go/integration/testkit/nettest"
+	"github.com/jubatus/jubatus-go/rpc/access/cert"
 )
 
 // A machine that was removed is not listed again when its successor at the same address is absent.
 func TestRemovedMachineHasNoMember(t *testing.T) {
 	s := site{
 		certs:  []issued.Certificate{{Name: "old", Role: cert.Node, Address: "10.0.0.1", Revoked: true}, {Name: "new", Role: cert.Node, Address: "10.0.0.1"}},
-		survey: &member.Survey{Ensemble: &member.Ensemble{Members: []member.Member{{Address: "10.0.0.1:2379"}}}},
+		survey: &ensemble.Survey{Ensemble: &ensemble.Ensemble{Members: []ensemble.Member{{Address: "10.0.0.1:2379"}}}},
 	}
 	if all := s.machines(); len(all) != 1 || all[0].Name != "new" || all[0].Member != "voter" {
 		t.Errorf("the machines are %v", all)
@@ -52,7 +52,7 @@ func TestExpiredMachineIsListedAndRevoked(t *testing.T) {
 	if _, err := c.Create(ctx, cert.CertificatesPath+"/old", []byte(entry), coord.Persistent); err != nil {
 		t.Fatal(err)
 	}
-	r := &run{c: c, survey: func(context.Context) *member.Survey { return &member.Survey{Ensemble: &member.Ensemble{}} }}
+	r := &run{c: c, survey: func(context.Context) *ensemble.Survey { return &ensemble.Survey{Ensemble: &ensemble.Ensemble{}} }}
 	list := func() []machine {
 		s, err := r.site(ctx)
 		if err != nil {
@@ -212,7 +212,7 @@ func TestRemovalKeepsStoppedModels(t *testing.T) {
 
 // The member that a machine has left at its earlier address is found, although no machine has it.
 func TestSlotWithoutMachine(t *testing.T) {
-	s := site{survey: &member.Survey{Ensemble: &member.Ensemble{Wanted: []string{"10.0.0.1:2379"}}}}
+	s := site{survey: &ensemble.Survey{Ensemble: &ensemble.Ensemble{Wanted: []string{"10.0.0.1:2379"}}}}
 	for address, want := range map[string]string{"10.0.0.1": "10.0.0.1:2379", "10.0.0.1:2379": "10.0.0.1:2379", "10.0.0.2": "", "": ""} {
 		if got := s.slotAt(address); got != want {
 			t.Errorf("%q: got %q, want %q", address, got, want)

@@ -10,17 +10,17 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/command"
-	"github.com/jubatus/jubatus-go/cmd/internal/connect"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/command"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/connect"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/display/progress"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/stream"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/diagnosis"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/fleet"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/replace"
-	"github.com/jubatus/jubatus-go/cmd/internal/progress"
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/coord/member"
+	"github.com/jubatus/jubatus-go/coord/ensemble"
+	"github.com/jubatus/jubatus-go/coord/records/wanted"
 	"github.com/jubatus/jubatus-go/internal/activity"
-	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
-	"github.com/jubatus/jubatus-go/internal/stream"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
@@ -33,7 +33,7 @@ type run struct {
 
 	network fleet.Network
 	c       coord.Coordinator
-	survey  func(context.Context) *member.Survey
+	survey  func(context.Context) *ensemble.Survey
 	server  func() *rpc.Client // replaces the cluster if the first argument is an address
 }
 

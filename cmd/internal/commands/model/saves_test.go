@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/ledgertest"
+	"github.com/jubatus/jubatus-go/integration/testkit/ledgertest"
 )
 
 // A model's ports alternate with promotions, so its servers meet the files of earlier saves under their own names.

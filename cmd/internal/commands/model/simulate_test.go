@@ -25,17 +25,17 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/history"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/replace"
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/coord/member"
-	"github.com/jubatus/jubatus-go/integration/race"
-	"github.com/jubatus/jubatus-go/internal/cluster/backup"
-	"github.com/jubatus/jubatus-go/internal/cluster/versions"
-	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
-	"github.com/jubatus/jubatus-go/internal/testkit/envtest"
-	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
-	"github.com/jubatus/jubatus-go/internal/testkit/ledgertest"
-	"github.com/jubatus/jubatus-go/internal/testkit/need"
-	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
-	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+	"github.com/jubatus/jubatus-go/coord/ensemble"
+	"github.com/jubatus/jubatus-go/coord/records/versions"
+	"github.com/jubatus/jubatus-go/coord/records/wanted"
+	"github.com/jubatus/jubatus-go/integration/testkit/envtest"
+	"github.com/jubatus/jubatus-go/integration/testkit/goldentest"
+	"github.com/jubatus/jubatus-go/integration/testkit/ledgertest"
+	"github.com/jubatus/jubatus-go/integration/testkit/need"
+	"github.com/jubatus/jubatus-go/integration/testkit/nettest"
+	"github.com/jubatus/jubatus-go/integration/testkit/poll"
+	"github.com/jubatus/jubatus-go/integration/testkit/race"
+	"github.com/jubatus/jubatus-go/learner/backup"
 )
 
 var schedules = flag.Uint64("schedules", 0, "how many schedules of commands to run; by default three, and in CI two for each engine")
@@ -59,7 +59,7 @@ func TestMain(m *testing.M) {
 		w := r.ctx.Value(worldKey{}).(*world)
 		r.c, r.network = slow{w.service.Open()}, w.network
 		defer r.c.Close()
-		r.survey = func(context.Context) *member.Survey { return &member.Survey{Ensemble: &member.Ensemble{}} }
+		r.survey = func(context.Context) *ensemble.Survey { return &ensemble.Survey{Ensemble: &ensemble.Ensemble{}} }
 		return act(r)
 	}
 
@@ -79,7 +79,7 @@ func TestMain(m *testing.M) {
 // Random pairs of commands run at once and are interrupted, reconcilers crash and machines are lost, while clients
 // update and read. Afterwards, some order of the commands must explain the cluster. A seed fixes the commands
 // and their times, but not the order of goroutines. A failure prints them (lines with **) among the processes' logs.
-// Commands that change the members of the coordination service are simulated in coord/member.
+// Commands that change the members of the coordination service are simulated in coord/ensemble.
 func TestCommandsInterfere(t *testing.T) {
 	n := uint64(2 * len(ledgertest.Engines))
 	switch {

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/ledgertest"
-	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
+	"github.com/jubatus/jubatus-go/integration/testkit/ledgertest"
+	"github.com/jubatus/jubatus-go/integration/testkit/nettest"
 )
 
 // From edition 2 on, the keys of stat move between servers like the rows of other engines.

@@ -4,7 +4,7 @@ import (
 	"os"
 
 	"github.com/jubatus/jubatus-go/internal/files"
-	"github.com/jubatus/jubatus-go/learner/modelfile"
+	"github.com/jubatus/jubatus-go/learner/disk/modelfile"
 )
 
 // withConfig returns a model file with an edited configuration.

@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/wire/declared"
-	"github.com/jubatus/jubatus-go/learner/modelfile"
+	"github.com/jubatus/jubatus-go/learner/disk/modelfile"
+	"github.com/jubatus/jubatus-go/learner/engine/config/declared"
 )
 
 func TestOnlyZonesAreRemoved(t *testing.T) {

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
-	"github.com/jubatus/jubatus-go/internal/testkit/ledgertest"
-	"github.com/jubatus/jubatus-go/internal/testkit/need"
+	"github.com/jubatus/jubatus-go/coord/records/wanted"
+	"github.com/jubatus/jubatus-go/integration/testkit/ledgertest"
+	"github.com/jubatus/jubatus-go/integration/testkit/need"
 )
 
 // widen pads a configuration, so that two of them exceed a request of etcd.

@@ -8,8 +8,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/estimator"
-	"github.com/jubatus/jubatus-go/learner/tails"
+	"github.com/jubatus/jubatus-go/cmd/internal/training/estimator"
+	"github.com/jubatus/jubatus-go/learner/engines/anomaly/tails"
 )
 
 var errUnfollowedSeries = errors.New("the server does not learn these rows, so it compares their numbers only with the means of their series, " +

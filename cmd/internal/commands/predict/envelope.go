@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/display"
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/display"
+	"github.com/jubatus/jubatus-go/cmd/internal/dataset"
 )
 
 // envelope adds answers to the JSON objects of a topic.

@@ -15,11 +15,11 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/estimator"
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
-	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+	"github.com/jubatus/jubatus-go/cmd/internal/dataset"
+	"github.com/jubatus/jubatus-go/cmd/internal/dataset/table"
+	"github.com/jubatus/jubatus-go/cmd/internal/training/estimator"
+	"github.com/jubatus/jubatus-go/cmd/internal/training/examples"
+	"github.com/jubatus/jubatus-go/integration/testkit/poll"
 	"github.com/jubatus/jubatus-go/rpc/client"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )

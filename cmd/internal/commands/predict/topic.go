@@ -11,16 +11,16 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/inputs"
-	"github.com/jubatus/jubatus-go/cmd/internal/progress"
-	"github.com/jubatus/jubatus-go/cmd/internal/retry"
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/estimator"
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/kafka"
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/ratings"
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
-	"github.com/jubatus/jubatus-go/internal/wire/positions"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/display/progress"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/retry"
+	"github.com/jubatus/jubatus-go/cmd/internal/commands/internal/inputs"
+	"github.com/jubatus/jubatus-go/cmd/internal/dataset"
+	"github.com/jubatus/jubatus-go/cmd/internal/dataset/table"
+	"github.com/jubatus/jubatus-go/cmd/internal/kafka"
+	"github.com/jubatus/jubatus-go/cmd/internal/training/estimator"
+	"github.com/jubatus/jubatus-go/cmd/internal/training/examples"
+	"github.com/jubatus/jubatus-go/cmd/internal/training/ratings"
+	"github.com/jubatus/jubatus-go/rpc/wire/positions"
 )
 
 // consume writes an answer for each record of a topic to another one, until a signal arrives.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/running"
+	"github.com/jubatus/jubatus-go/cmd/internal/machine/running"
 )
 
 func TestServersOfKilledAgents(t *testing.T) {

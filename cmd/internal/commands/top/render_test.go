@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/connect"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/connect"
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/rpc/web/overview"
 )

@@ -15,7 +15,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/connect"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/connect"
 	"github.com/jubatus/jubatus-go/rpc/web/overview"
 )
 

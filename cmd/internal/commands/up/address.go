@@ -6,8 +6,8 @@ import (
 	"net"
 	"strings"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/addresses"
-	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/addresses"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/coordination"
 	"github.com/jubatus/jubatus-go/cmd/internal/programs"
 )
 

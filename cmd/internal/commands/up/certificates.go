@@ -14,17 +14,17 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/command"
-	"github.com/jubatus/jubatus-go/cmd/internal/connect"
-	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
-	"github.com/jubatus/jubatus-go/cmd/internal/display"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/command"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/connect"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/coordination"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/display"
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/coord/ensemble"
 	"github.com/jubatus/jubatus-go/coord/etcd"
-	"github.com/jubatus/jubatus-go/coord/member"
-	"github.com/jubatus/jubatus-go/internal/cert"
-	"github.com/jubatus/jubatus-go/internal/cluster/issued"
-	"github.com/jubatus/jubatus-go/internal/role"
+	"github.com/jubatus/jubatus-go/coord/records/issued"
 	"github.com/jubatus/jubatus-go/internal/shell"
+	"github.com/jubatus/jubatus-go/rpc/access/cert"
+	"github.com/jubatus/jubatus-go/rpc/access/role"
 	"github.com/jubatus/jubatus-go/visor/enroll"
 )
 
@@ -206,7 +206,7 @@ func (t *tool) endpoint() (addr string, err error) {
 		if own == nil {
 			return nil
 		}
-		a := member.Ask(ctx, t.cluster.TLS, []string{own.Slot()})[own.Slot()]
+		a := ensemble.Ask(ctx, t.cluster.TLS, []string{own.Slot()})[own.Slot()]
 		if a != nil && a.Member != nil && !a.Member.Learner {
 			slot = own.Slot()
 		}

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/shelltest"
+	"github.com/jubatus/jubatus-go/integration/testkit/shelltest"
 )
 
 // Further gateways change only the first comment and the address for Python.

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/internal/files"
+	"github.com/jubatus/jubatus-go/rpc/access/cert"
 )
 
 // create writes a directory with certificates for each machine of a cluster without

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/coordination"
 	"github.com/jubatus/jubatus-go/visor/enroll"
 )
 

@@ -16,13 +16,13 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/addresses"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/addresses"
 	"github.com/jubatus/jubatus-go/cmd/internal/programs"
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/coord/member"
+	"github.com/jubatus/jubatus-go/coord/ensemble"
 	"github.com/jubatus/jubatus-go/internal/daemon"
 	"github.com/jubatus/jubatus-go/internal/wait"
-	"github.com/jubatus/jubatus-go/internal/wire/outcome"
+	"github.com/jubatus/jubatus-go/rpc/outcome"
 	"github.com/jubatus/jubatus-go/visor/enroll"
 )
 
@@ -243,7 +243,7 @@ func (r *run) useList(ctx context.Context) error {
 		}
 		ips := resolve(ctx, s.Host)
 		if i := slices.IndexFunc(ips, func(ip netip.Addr) bool { return ip.Unmap().Is4() == own.Is4() }); i >= 0 {
-			slots = append(slots, member.Slot{Host: ips[i].Unmap().String(), Port: s.Port, PeerPort: s.PeerPort}.String())
+			slots = append(slots, ensemble.Slot{Host: ips[i].Unmap().String(), Port: s.Port, PeerPort: s.PeerPort}.String())
 		}
 	}
 	for _, s := range m.Members {

@@ -15,12 +15,12 @@ import (
 	"sync"
 	"time"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/coordination"
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/coord/member"
-	"github.com/jubatus/jubatus-go/internal/cert"
-	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
+	"github.com/jubatus/jubatus-go/coord/ensemble"
+	"github.com/jubatus/jubatus-go/coord/records/wanted"
 	"github.com/jubatus/jubatus-go/internal/files"
+	"github.com/jubatus/jubatus-go/rpc/access/cert"
 )
 
 // This file finds out, before a machine starts anything, whether it was removed from its cluster, and
@@ -107,11 +107,11 @@ func isLocal(ctx context.Context, host string) bool {
 func registeredAt(ctx context.Context, certs *cert.Folder, members []string, name string) (addrs []string) {
 	ctx, cancel := context.WithTimeout(ctx, handshakeLimit)
 	defer cancel()
-	slots, err := member.ParseSlots(strings.Join(members, ","))
-	if err != nil || member.Look(ctx, certs, slots).Ensemble == nil {
+	slots, err := ensemble.ParseSlots(strings.Join(members, ","))
+	if err != nil || ensemble.Look(ctx, certs, slots).Ensemble == nil {
 		return nil
 	}
-	_ = coordination.Tool{Stderr: io.Discard}.With(ctx, coordination.Location{Cluster: member.String(slots), TLS: certs}, func(c coord.Coordinator) error {
+	_ = coordination.Tool{Stderr: io.Discard}.With(ctx, coordination.Location{Cluster: ensemble.String(slots), TLS: certs}, func(c coord.Coordinator) error {
 		machines, err := wanted.Machines(ctx, c)
 		for _, m := range machines {
 			if m.Name == name {

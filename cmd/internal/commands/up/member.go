@@ -14,8 +14,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
-	"github.com/jubatus/jubatus-go/coord/member"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/coordination"
+	"github.com/jubatus/jubatus-go/coord/ensemble"
 	"github.com/jubatus/jubatus-go/internal/files"
 )
 
@@ -43,11 +43,11 @@ func (f slotFolder) hasData() bool {
 func (f slotFolder) used() bool { return f.hasData() || exists(f.path("record")) }
 
 // record returns the slot's record, which is zero if it is missing or damaged.
-func (f slotFolder) record() member.Record {
-	var record member.Record
+func (f slotFolder) record() ensemble.Record {
+	var record ensemble.Record
 	text, err := os.ReadFile(f.path("record"))
 	if err != nil || json.Unmarshal(text, &record) != nil {
-		return member.Record{}
+		return ensemble.Record{}
 	}
 	return record
 }
@@ -155,7 +155,7 @@ func (f slotFolder) moveTo(target slotFolder) error {
 // markJoined writes a permanent record that names no ensemble. Such a slot joins the ensemble of the other machines,
 // or waits for a restore. Neither it nor a slot that lists it founds a new one.
 func (f slotFolder) markJoined() error {
-	text, err := json.Marshal(member.Record{Permanent: true, Encrypted: true})
+	text, err := json.Marshal(ensemble.Record{Permanent: true, Encrypted: true})
 	if err != nil {
 		return err
 	}

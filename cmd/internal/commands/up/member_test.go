@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/coordination"
 )
 
 // machineWith returns a machine at 127.0.0.1:2379 with some files in its coordination data. Each contains its own name.

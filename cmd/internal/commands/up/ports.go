@@ -8,10 +8,10 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
-	"github.com/jubatus/jubatus-go/internal/cert"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/coordination"
 	"github.com/jubatus/jubatus-go/internal/daemon"
 	"github.com/jubatus/jubatus-go/internal/errno"
+	"github.com/jubatus/jubatus-go/rpc/access/cert"
 )
 
 // This file checks a machine's ports before it records anything or uses an invitation.

@@ -17,13 +17,13 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/command"
-	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/command"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/coordination"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/display/progress"
 	"github.com/jubatus/jubatus-go/cmd/internal/programs"
-	"github.com/jubatus/jubatus-go/cmd/internal/progress"
-	"github.com/jubatus/jubatus-go/coord/member"
-	"github.com/jubatus/jubatus-go/internal/cert"
+	"github.com/jubatus/jubatus-go/coord/ensemble"
 	"github.com/jubatus/jubatus-go/internal/procinfo"
+	"github.com/jubatus/jubatus-go/rpc/access/cert"
 )
 
 // Command returns the command "jubatus up".
@@ -56,9 +56,9 @@ type run struct {
 	stdout, stderr io.Writer
 
 	machine *coordination.Machine
-	secret  string        // may be empty
-	list    []member.Slot // of --cluster
-	removed bool          // whether the machine was removed from its cluster
+	secret  string          // may be empty
+	list    []ensemble.Slot // of --cluster
+	removed bool            // whether the machine was removed from its cluster
 
 	lastFolder slotFolder // of the member, at the machine's last start
 
@@ -176,7 +176,7 @@ func (r *run) check() (err error) {
 		return err
 	}
 	if list := r.listText(); list != "" {
-		r.list, err = member.ParseSlots(list)
+		r.list, err = ensemble.ParseSlots(list)
 	}
 	return err
 }

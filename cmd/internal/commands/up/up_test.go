@@ -11,9 +11,9 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/jubatus/jubatus-go/internal/cert"
-	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
-	"github.com/jubatus/jubatus-go/internal/token"
+	"github.com/jubatus/jubatus-go/coord/records/manifest"
+	"github.com/jubatus/jubatus-go/rpc/access/cert"
+	"github.com/jubatus/jubatus-go/rpc/access/token"
 	"github.com/jubatus/jubatus-go/visor/enroll"
 )
 

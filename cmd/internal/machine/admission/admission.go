@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/cluster/routes"
+	"github.com/jubatus/jubatus-go/coord/records/routes"
 	"github.com/jubatus/jubatus-go/internal/daemon"
 )
 

@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/cert"
-	"github.com/jubatus/jubatus-go/internal/cluster/issued"
-	"github.com/jubatus/jubatus-go/internal/token"
+	"github.com/jubatus/jubatus-go/coord/records/issued"
+	"github.com/jubatus/jubatus-go/rpc/access/cert"
+	"github.com/jubatus/jubatus-go/rpc/access/token"
 )
 
 func TestExpiryRisks(t *testing.T) {

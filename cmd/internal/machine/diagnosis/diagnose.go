@@ -7,20 +7,20 @@ import (
 	"strings"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/coord/member"
-	"github.com/jubatus/jubatus-go/internal/cluster/backup"
-	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
-	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
+	"github.com/jubatus/jubatus-go/coord/ensemble"
+	"github.com/jubatus/jubatus-go/coord/records/manifest"
+	"github.com/jubatus/jubatus-go/coord/records/wanted"
 	"github.com/jubatus/jubatus-go/internal/shell"
 	"github.com/jubatus/jubatus-go/internal/version"
-	"github.com/jubatus/jubatus-go/internal/wire/outcome"
-	"github.com/jubatus/jubatus-go/learner/config"
+	"github.com/jubatus/jubatus-go/learner/backup"
+	"github.com/jubatus/jubatus-go/learner/engine/config"
+	"github.com/jubatus/jubatus-go/rpc/outcome"
 )
 
 // finding is a problem of a cluster's servers.
 type finding struct {
 	subject subject
-	member.Problem
+	ensemble.Problem
 }
 
 // subject is what a finding is about: the process at an address, or else the cluster.
@@ -41,7 +41,7 @@ func diagnose(clusters []Observation) (findings []finding) {
 	for _, o := range clusters {
 		add := func(addr, what, do string) {
 			if what != "" {
-				findings = append(findings, finding{subject{o.Cluster, addr}, member.Problem{What: o.model().String() + ": " + what, Do: do}})
+				findings = append(findings, finding{subject{o.Cluster, addr}, ensemble.Problem{What: o.model().String() + ": " + what, Do: do}})
 			}
 		}
 		if o.unreadable != nil {
@@ -185,17 +185,17 @@ func resolveRelease(release, steps string) string {
 }
 
 // diagnoseMachines returns the problems of the machines of "jubatus up".
-func diagnoseMachines(record wanted.Record, machines []wanted.Machine) (problems []member.Problem) {
+func diagnoseMachines(record wanted.Record, machines []wanted.Machine) (problems []ensemble.Problem) {
 	for _, name := range slices.Sorted(maps.Keys(record.Leaving)) {
 		if d := record.Leaving[name]; d.Released && !d.Gone && len(record.Uses(name)) == 0 {
 			continue // a command on that machine has returned
 		}
 		what, do := Departure(record, name, machines)
-		problems = append(problems, member.Problem{What: "the machine " + name + " is being removed: " + what, Do: do})
+		problems = append(problems, ensemble.Problem{What: "the machine " + name + " is being removed: " + what, Do: do})
 	}
 	for _, m := range machines {
 		if version.Earlier(m.Release) {
-			problems = append(problems, member.Problem{
+			problems = append(problems, ensemble.Problem{
 				What: "the machine " + m.Name + " runs an earlier release",
 				Do:   resolveRelease(m.Release, "install this release there, and restart jubatus up, which restarts its servers"),
 			})

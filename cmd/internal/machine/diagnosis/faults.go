@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/jubatus/jubatus-go/coord/records/health"
+	"github.com/jubatus/jubatus-go/coord/records/wanted"
 	"github.com/jubatus/jubatus-go/internal/activity"
-	"github.com/jubatus/jubatus-go/internal/cluster/health"
-	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 )
 
 // This file interprets the reports of servers that run, but cannot do all of their work.

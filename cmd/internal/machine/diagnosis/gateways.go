@@ -7,8 +7,8 @@ import (
 	"sync"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/internal/access"
 	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/rpc/access"
 )
 
 // GatewayNetwork is a fleet.Network.

@@ -7,9 +7,9 @@ import (
 	"strconv"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/coord/member"
-	"github.com/jubatus/jubatus-go/internal/cluster/snapshot"
-	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
+	"github.com/jubatus/jubatus-go/coord/ensemble"
+	"github.com/jubatus/jubatus-go/coord/records/wanted"
+	"github.com/jubatus/jubatus-go/coord/snapshot"
 	"github.com/jubatus/jubatus-go/internal/shell"
 )
 
@@ -17,7 +17,7 @@ import (
 const sequenceKeys = "/.jubatus/sequence"
 
 // lockProblems returns the problems of locks whose keys were edited, which an external etcd permits.
-func lockProblems(ctx context.Context, c coord.Coordinator) (problems []member.Problem, err error) {
+func lockProblems(ctx context.Context, c coord.Coordinator) (problems []ensemble.Problem, err error) {
 	clusters, err := wanted.Configured(ctx, c)
 	if err != nil {
 		return nil, err
@@ -34,7 +34,7 @@ func lockProblems(ctx context.Context, c coord.Coordinator) (problems []member.P
 				return problems, err
 			}
 			for _, key := range keys {
-				problems = append(problems, member.Problem{
+				problems = append(problems, ensemble.Problem{
 					What: fmt.Sprintf("%s/%s: the key %s was written by hand, and blocks a lock", cluster.Type, cluster.Name, key),
 					Do:   "etcdctl del " + shell.Quote(key),
 				})

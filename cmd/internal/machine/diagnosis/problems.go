@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/coord/member"
-	"github.com/jubatus/jubatus-go/internal/cluster/snapshot"
-	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
+	"github.com/jubatus/jubatus-go/coord/ensemble"
+	"github.com/jubatus/jubatus-go/coord/records/wanted"
+	"github.com/jubatus/jubatus-go/coord/snapshot"
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
@@ -20,10 +20,10 @@ const settleTime = 4 * time.Second
 const pollPeriod = 300 * time.Millisecond
 
 // Problems returns the problems of all machines, and the lasting ones of all clusters.
-func Problems(ctx context.Context, c coord.Coordinator, network Network) ([]member.Problem, error) {
+func Problems(ctx context.Context, c coord.Coordinator, network Network) ([]ensemble.Problem, error) {
 	limited, cancel := context.WithTimeout(ctx, recordLimit)
 	defer cancel()
-	problems, err := member.Unhosted(limited, c)
+	problems, err := ensemble.Unhosted(limited, c)
 	if err != nil {
 		return nil, err
 	}

@@ -9,17 +9,17 @@ import (
 	"strings"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/coord/member"
+	"github.com/jubatus/jubatus-go/coord/ensemble"
+	"github.com/jubatus/jubatus-go/coord/records/manifest"
+	"github.com/jubatus/jubatus-go/coord/records/wanted"
 	"github.com/jubatus/jubatus-go/internal/activity"
-	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
-	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/shell"
-	"github.com/jubatus/jubatus-go/learner/service"
+	"github.com/jubatus/jubatus-go/rpc/service"
 )
 
 // Risks returns the faults that are published or that probes have found, and then what the loss of one machine
 // would cost, unless the cluster has only one. clusters is the result of Observe. It calls no servers or agents.
-func Risks(ctx context.Context, c coord.Coordinator, clusters []Observation, survey *member.Survey, probes Probes) ([]activity.Risk, error) {
+func Risks(ctx context.Context, c coord.Coordinator, clusters []Observation, survey *ensemble.Survey, probes Probes) ([]activity.Risk, error) {
 	ctx, cancel := context.WithTimeout(ctx, recordLimit)
 	defer cancel()
 	connected, err := wanted.Machines(ctx, c)
@@ -51,7 +51,7 @@ type voter struct {
 }
 
 // votersOf returns none for an etcd that Jubatus does not host.
-func votersOf(s *member.Survey) (voters []voter) {
+func votersOf(s *ensemble.Survey) (voters []voter) {
 	if s.Ensemble == nil {
 		return nil
 	}

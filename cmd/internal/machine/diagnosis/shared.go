@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/waitlock"
+	"github.com/jubatus/jubatus-go/internal/wait/waitlock"
 )
 
 // sharedFor is how long the result of a look serves further viewers. It is less than the time between two looks of one.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/internal/cluster/snapshot"
+	"github.com/jubatus/jubatus-go/coord/snapshot"
 )
 
 // RequestLimit is how long a command waits for one answer.

@@ -9,12 +9,12 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/coord/ensemble"
 	"github.com/jubatus/jubatus-go/coord/etcd"
-	"github.com/jubatus/jubatus-go/coord/member"
-	"github.com/jubatus/jubatus-go/internal/cert"
-	"github.com/jubatus/jubatus-go/internal/cluster/issued"
-	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
+	"github.com/jubatus/jubatus-go/coord/records/issued"
+	"github.com/jubatus/jubatus-go/coord/records/wanted"
 	"github.com/jubatus/jubatus-go/internal/wait"
+	"github.com/jubatus/jubatus-go/rpc/access/cert"
 	"github.com/jubatus/jubatus-go/visor/enroll"
 )
 
@@ -31,18 +31,18 @@ func (e Ensemble) AdvanceIDs(ctx context.Context, c coord.Coordinator) error {
 }
 
 // look asks the slots of some machines, and all that they mention.
-func (e Ensemble) look(ctx context.Context, machines []wanted.Machine) *member.Survey {
+func (e Ensemble) look(ctx context.Context, machines []wanted.Machine) *ensemble.Survey {
 	var all []string
 	for _, m := range machines {
 		all = append(all, m.Slot)
 	}
-	return member.Look(ctx, e.Certs, slots(all))
+	return ensemble.Look(ctx, e.Certs, slots(all))
 }
 
 // slots returns the valid ones of some addresses.
-func slots(addresses []string) (all []member.Slot) {
+func slots(addresses []string) (all []ensemble.Slot) {
 	for _, a := range addresses {
-		if one, err := member.ParseSlots(a); err == nil {
+		if one, err := ensemble.ParseSlots(a); err == nil {
 			all = append(all, one...)
 		}
 	}
@@ -88,11 +88,11 @@ func (e Ensemble) Release(ctx context.Context, c coord.Coordinator, d wanted.Dep
 const startLimit = 4 * time.Second
 
 // surveyor asks the slots of some machines.
-type surveyor func(context.Context, []wanted.Machine) *member.Survey
+type surveyor func(context.Context, []wanted.Machine) *ensemble.Survey
 
 // moved reports whether a slot's member has moved, given a first survey. A silent successor on a connected machine
 // may only be starting, so it counts as down only after startLimit.
-func moved(ctx context.Context, s *member.Survey, slot string, staying []wanted.Machine, look surveyor) bool {
+func moved(ctx context.Context, s *ensemble.Survey, slot string, staying []wanted.Machine, look surveyor) bool {
 	starting, cancel := context.WithTimeout(ctx, startLimit)
 	defer cancel()
 
@@ -111,26 +111,26 @@ func moved(ctx context.Context, s *member.Survey, slot string, staying []wanted.
 }
 
 // hasSilentSuccessor reports whether one of some machines has a wanted slot that neither votes nor answers.
-func hasSilentSuccessor(s *member.Survey, machines []wanted.Machine) bool {
+func hasSilentSuccessor(s *ensemble.Survey, machines []wanted.Machine) bool {
 	return slices.ContainsFunc(machines, func(m wanted.Machine) bool {
 		return slices.Contains(s.Ensemble.Wanted, m.Slot) && s.Answers[m.Slot] == nil && !votes(s.Ensemble, m.Slot)
 	})
 }
 
-func votes(e *member.Ensemble, slot string) bool {
-	return slices.ContainsFunc(e.Members, func(m member.Member) bool { return m.Address == slot && !m.Learner })
+func votes(e *ensemble.Ensemble, slot string) bool {
+	return slices.ContainsFunc(e.Members, func(m ensemble.Member) bool { return m.Address == slot && !m.Learner })
 }
 
 // moving reports whether a slot that is no longer wanted still has a member, or a successor does not vote yet.
 // It does not wait for machines that are down.
-func moving(s *member.Survey, slot string) bool {
+func moving(s *ensemble.Survey, slot string) bool {
 	members := s.Ensemble.Members
-	return slices.ContainsFunc(members, func(m member.Member) bool { return m.Address == slot }) ||
+	return slices.ContainsFunc(members, func(m ensemble.Member) bool { return m.Address == slot }) ||
 		slices.ContainsFunc(s.Ensemble.Wanted, func(w string) bool { return s.Answers[w] != nil && !votes(s.Ensemble, w) })
 }
 
 // successor returns the slot that replaces a wanted one, if any can. It prefers the learner, which has the data.
-func successor(e *member.Ensemble, slot string, staying []wanted.Machine, offers []string) []string {
+func successor(e *ensemble.Ensemble, slot string, staying []wanted.Machine, offers []string) []string {
 	var free []string
 	for _, m := range staying {
 		switch {
@@ -145,7 +145,7 @@ func successor(e *member.Ensemble, slot string, staying []wanted.Machine, offers
 }
 
 // KeepsMajority returns an error unless most of the voters that remain without a slot are running.
-func KeepsMajority(s *member.Survey, slot string) error {
+func KeepsMajority(s *ensemble.Survey, slot string) error {
 	if s.Ensemble == nil {
 		return errors.New("no majority of the members answers; see jubatus cluster check")
 	}

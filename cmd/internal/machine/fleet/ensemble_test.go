@@ -6,29 +6,29 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/jubatus/jubatus-go/coord/member"
-	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
+	"github.com/jubatus/jubatus-go/coord/ensemble"
+	"github.com/jubatus/jubatus-go/coord/records/wanted"
 )
 
 // A member has moved when its successor votes. Until then, the loss of any other one stops the ensemble.
 func TestMoving(t *testing.T) {
 	for _, tt := range []struct {
 		name            string
-		members         []member.Member // besides the voters a and b
+		members         []ensemble.Member // besides the voters a and b
 		answers, moving bool
 	}{
-		{"the old member is left", []member.Member{{Address: "old"}, {Address: "new"}}, true, true},
+		{"the old member is left", []ensemble.Member{{Address: "old"}, {Address: "new"}}, true, true},
 		{"the successor has not joined", nil, true, true},
-		{"it is catching up", []member.Member{{Address: "new", Learner: true}}, true, true},
-		{"it votes", []member.Member{{Address: "new"}}, true, false},
+		{"it is catching up", []ensemble.Member{{Address: "new", Learner: true}}, true, true},
+		{"it votes", []ensemble.Member{{Address: "new"}}, true, false},
 		{"it is down", nil, false, false},
 	} {
-		s := &member.Survey{
-			Ensemble: &member.Ensemble{Wanted: []string{"a", "b", "new"}, Members: append(tt.members, member.Member{Address: "a"}, member.Member{Address: "b"})},
-			Answers:  map[string]*member.Answer{"a": {}, "b": {}},
+		s := &ensemble.Survey{
+			Ensemble: &ensemble.Ensemble{Wanted: []string{"a", "b", "new"}, Members: append(tt.members, ensemble.Member{Address: "a"}, ensemble.Member{Address: "b"})},
+			Answers:  map[string]*ensemble.Answer{"a": {}, "b": {}},
 		}
 		if tt.answers {
-			s.Answers["new"] = &member.Answer{}
+			s.Answers["new"] = &ensemble.Answer{}
 		}
 		if got := moving(s, "old"); got != tt.moving {
 			t.Errorf("%s: %t", tt.name, got)
@@ -53,13 +53,13 @@ func TestSilentSuccessor(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			began := time.Now()
-			look := func(context.Context, []wanted.Machine) *member.Survey {
-				s := &member.Survey{
-					Ensemble: &member.Ensemble{Wanted: []string{"a", "new"}, Members: []member.Member{{Address: "a"}, {Address: "new", Learner: true}}},
-					Answers:  map[string]*member.Answer{"a": {}},
+			look := func(context.Context, []wanted.Machine) *ensemble.Survey {
+				s := &ensemble.Survey{
+					Ensemble: &ensemble.Ensemble{Wanted: []string{"a", "new"}, Members: []ensemble.Member{{Address: "a"}, {Address: "new", Learner: true}}},
+					Answers:  map[string]*ensemble.Answer{"a": {}},
 				}
 				if time.Since(began) >= tt.silence {
-					s.Answers["new"] = &member.Answer{}
+					s.Answers["new"] = &ensemble.Answer{}
 				}
 				return s
 			}

@@ -10,13 +10,13 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/internal/access"
-	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
-	"github.com/jubatus/jubatus-go/internal/role"
-	"github.com/jubatus/jubatus-go/internal/testkit/certtest"
-	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
-	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
+	"github.com/jubatus/jubatus-go/coord/records/wanted"
+	"github.com/jubatus/jubatus-go/integration/testkit/certtest"
+	"github.com/jubatus/jubatus-go/integration/testkit/coordtest"
+	"github.com/jubatus/jubatus-go/integration/testkit/nettest"
 	"github.com/jubatus/jubatus-go/rpc"
+	"github.com/jubatus/jubatus-go/rpc/access"
+	"github.com/jubatus/jubatus-go/rpc/access/role"
 )
 
 func TestAwaitReachable(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jubatus/jubatus-go/learner/modelfile"
+	"github.com/jubatus/jubatus-go/learner/disk/modelfile"
 )
 
 func TestSavesOfModels(t *testing.T) {

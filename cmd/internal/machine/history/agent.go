@@ -20,11 +20,11 @@ import (
 
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/fleet"
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/internal/cluster/versions"
-	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
+	"github.com/jubatus/jubatus-go/coord/records/versions"
+	"github.com/jubatus/jubatus-go/coord/records/wanted"
+	"github.com/jubatus/jubatus-go/internal/clock"
 	"github.com/jubatus/jubatus-go/internal/wait"
-	"github.com/jubatus/jubatus-go/internal/waitlock"
-	"github.com/jubatus/jubatus-go/internal/wallclock"
+	"github.com/jubatus/jubatus-go/internal/wait/waitlock"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
@@ -279,7 +279,7 @@ const undoDelay = 2 * time.Second
 // settled reports whether the version of a replaced model is no longer expected. That must precede those of the new one.
 func (h *history) settled(r versions.Replacement) bool {
 	undone := time.Unix(0, h.undone.Load())
-	isKept := undone.After(r.Time) && !wallclock.InFuture(undone, time.Now())
+	isKept := undone.After(r.Time) && !clock.InFuture(undone, time.Now())
 	return r.Cause != versions.Load || time.Since(r.Time).Abs() > undoDelay || isKept
 }
 

@@ -12,12 +12,12 @@ import (
 
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/fleet"
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/coord/member"
-	"github.com/jubatus/jubatus-go/internal/cluster/backup"
-	"github.com/jubatus/jubatus-go/internal/cluster/versions"
-	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
+	"github.com/jubatus/jubatus-go/coord/ensemble"
+	"github.com/jubatus/jubatus-go/coord/records/versions"
+	"github.com/jubatus/jubatus-go/coord/records/wanted"
 	"github.com/jubatus/jubatus-go/internal/shell"
 	"github.com/jubatus/jubatus-go/internal/wait"
+	"github.com/jubatus/jubatus-go/learner/backup"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
@@ -181,7 +181,7 @@ func (f Found) Shortfalls() (all []string) {
 }
 
 // Problems returns the shortfalls of all models.
-func (c Client) Problems(ctx context.Context) (problems []member.Problem, err error) {
+func (c Client) Problems(ctx context.Context) (problems []ensemble.Problem, err error) {
 	r, err := wanted.Read(ctx, c.Coordinator)
 	if err != nil {
 		return nil, err
@@ -206,7 +206,7 @@ func (c Client) Problems(ctx context.Context) (problems []member.Problem, err er
 			}
 		}
 		for _, text := range f.Shortfalls() {
-			problems = append(problems, member.Problem{
+			problems = append(problems, ensemble.Problem{
 				What: fmt.Sprintf("%s/%s should keep %s, but %s", f.Type, f.Name, f.Versions.Policy, text),
 				Do:   "remove the cause, or keep fewer versions: jubatus model update " + shell.Quote(f.Name) + " --keep_for TIME",
 			})

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
-	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
+	"github.com/jubatus/jubatus-go/coord/records/manifest"
+	"github.com/jubatus/jubatus-go/coord/records/wanted"
 )
 
 // Model is the current model of a name, with the machines that are connected.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/internal/cluster/versions"
+	"github.com/jubatus/jubatus-go/coord/records/versions"
 )
 
 // This file brings the versions of a model to the machines of its servers, and removes them from all others.

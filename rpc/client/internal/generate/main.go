@@ -11,7 +11,7 @@ import (
 	"os"
 	"strings"
 
-	"github.com/jubatus/jubatus-go/learner/service"
+	"github.com/jubatus/jubatus-go/rpc/service"
 )
 
 func main() {

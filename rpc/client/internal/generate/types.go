@@ -3,7 +3,7 @@ package main
 import (
 	"fmt"
 
-	"github.com/jubatus/jubatus-go/learner/service"
+	"github.com/jubatus/jubatus-go/rpc/service"
 )
 
 // basics are the types without elements: in Go, and the methods of encoder and

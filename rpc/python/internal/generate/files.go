@@ -9,8 +9,8 @@ import (
 	"strings"
 	"text/template"
 
-	"github.com/jubatus/jubatus-go/internal/wire/optional"
-	"github.com/jubatus/jubatus-go/learner/service"
+	"github.com/jubatus/jubatus-go/rpc/service"
+	"github.com/jubatus/jubatus-go/rpc/wire/optional"
 )
 
 //go:embed python.tmpl

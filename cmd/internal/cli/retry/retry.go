@@ -1,0 +1,49 @@
+// Package retry sends a command's call again while the table of outcomes says that this is safe and may help.
+package retry
+
+import (
+	"context"
+	"time"
+
+	"github.com/jubatus/jubatus-go/rpc/outcome"
+)
+
+// The pause between two attempts doubles from the first to the last of these.
+const (
+	FirstPause = 200 * time.Millisecond // in which a server that stops closes its connections
+	LastPause  = time.Second
+)
+
+// Policy says how long to retry. The zero value makes one attempt.
+type Policy struct {
+	Limit  time.Duration   // from the first failure
+	Stop   <-chan struct{} // ends the waiting, but not an attempt; may be nil
+	Notify func(error)     // is called before a call's first pause; may be nil
+}
+
+// Do calls attempt until it succeeds, and otherwise returns its last error. It retries the errors that
+// are both retryable and wanted.
+func (p Policy) Do(ctx context.Context, idempotent bool, wanted func(*outcome.Kind) bool, attempt func() ([]byte, error)) ([]byte, error) {
+	result, err := attempt()
+	if err == nil {
+		return result, nil
+	}
+	began := time.Now()
+	for pause := FirstPause; err != nil && time.Since(began) < p.Limit; pause = min(2*pause, LastPause) {
+		if kind := outcome.Of(err); !kind.Retryable(idempotent) || !wanted(kind) {
+			break
+		}
+		if pause == FirstPause && p.Notify != nil {
+			p.Notify(err)
+		}
+		select {
+		case <-ctx.Done():
+			return nil, err
+		case <-p.Stop:
+			return nil, err
+		case <-time.After(pause):
+		}
+		result, err = attempt()
+	}
+	return result, err
+}

@@ -1,0 +1,70 @@
+package training
+
+import (
+	"context"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/training/estimator"
+	"github.com/jubatus/jubatus-go/cmd/internal/training/examples"
+	"github.com/jubatus/jubatus-go/cmd/internal/training/score"
+	"github.com/jubatus/jubatus-go/learner/engine/typed"
+	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
+)
+
+// calibration collects what the answers to a test say about the thresholds of a rare label, or about the ranges of a regression.
+type calibration struct {
+	model         *estimator.Model
+	probabilities bool // whether a classifier's scores are
+	ranking       evaluation.Ranking
+	pairs         []typed.Pair // the latest
+}
+
+// testedPairs is the number of a test's last rows whose ranges are checked.
+const testedPairs = 5000
+
+// beginCalibration makes the answers of a trained candidate include the probability of its rare label.
+func beginCalibration(c *Candidate) *calibration {
+	k, err := examples.Configured(c.Model.Type, c.Config)
+	if err != nil || !k.Guessing { // only these models have calibrated probabilities without a factor, and quantiles
+		return nil
+	}
+	if label, ok := c.Learned.RareLabel(); ok {
+		c.Model.Chosen = []string{label}
+	}
+	return &calibration{model: c.Model, probabilities: k.Probabilities}
+}
+
+// add counts the answer to a row of the test. It does nothing for nil.
+func (t *calibration) add(x examples.Truth, a estimator.Answer) {
+	switch {
+	case t == nil:
+	case t.model.Type == "regression":
+		t.pairs = append(t.pairs[max(len(t.pairs)+1-testedPairs, 0):], typed.Pair{Estimate: a.Value, Target: x.Value})
+	case len(a.Chosen) > 0:
+		rare := a.Chosen[0]
+		probability := rare.Share
+		if t.probabilities {
+			probability = rare.Value
+		}
+		t.ranking.Add(probability, x.Label == rare.Label)
+	}
+}
+
+// finish completes a candidate. A regression in this process takes the errors of the test for its quantiles. Without a test, the
+// thresholds are those of the latest learned rows.
+func (t *calibration) finish(ctx context.Context, c *Candidate) {
+	if t == nil {
+		return
+	}
+	if tester, ok := t.model.Transport().(typed.Tester); ok && c.Tested != nil {
+		c.Coverage = tester.Test(t.pairs)
+	}
+
+	for _, label := range t.model.Chosen {
+		table := t.ranking.Table()
+		if c.Tested == nil {
+			table, _ = t.model.Thresholds(ctx, label) // a server of release 1.9.0, or one without evaluation, has none to show
+		}
+		c.Rare = score.NewRare(label, table)
+	}
+	t.model.Chosen = nil
+}

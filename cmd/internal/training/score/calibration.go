@@ -1,0 +1,76 @@
+package score
+
+import (
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/display"
+	"github.com/jubatus/jubatus-go/learner/engine/typed"
+	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
+)
+
+// This file reports the thresholds of a rare label, and the ranges of a regression.
+
+// RareLabel returns the label with the fewest rows, if the best label alone is unlikely to find it: of two labels, one with less
+// than a fifth of the rows.
+func (s *Score) RareLabel() (label string, ok bool) {
+	const (
+		mostLabels = 10 // of many labels, some are always rare
+		fewestRows = 20
+		rareShare  = 0.4 // of the rows that it would have if all labels were equally frequent
+	)
+	fewest := s.Rows
+	for _, name := range slices.Sorted(maps.Keys(s.Labels)) {
+		if rows := s.Labels[name]; fewestRows <= rows && rows < fewest {
+			label, fewest = name, rows
+		}
+	}
+	isRare := float64(fewest*len(s.Labels)) < rareShare*float64(s.Rows)
+	return label, isRare && len(s.Labels) <= mostLabels
+}
+
+// Rare says how well the probabilities find a rare label.
+type Rare struct {
+	Label            string                `json:"label"`
+	AveragePrecision float64               `json:"average_precision"`
+	Thresholds       evaluation.Thresholds `json:"thresholds"`
+}
+
+// NewRare returns nil if the label has no thresholds.
+func NewRare(label string, table evaluation.Thresholds) *Rare {
+	if len(table) == 0 {
+		return nil
+	}
+	return &Rare{label, table.AveragePrecision(), table}
+}
+
+// Write shows the average precision, and the highest thresholds that find a quarter, a half, three quarters and nine tenths of the
+// label's rows. which says what rows they are for.
+func (r *Rare) Write(w io.Writer, which string) {
+	if r == nil {
+		return
+	}
+	fmt.Fprintf(w, "\n%s is rare. Its average precision is %.2f in %s (by chance: %.2g).\n\n",
+		display.Cut(r.Label, 40), r.AveragePrecision, which, r.Thresholds[0].Precision)
+
+	percent := func(x float64) string { return Format("classifier", x) }
+	lines := [][]string{{"probability from", "share of rows", "recall", "precision"}}
+	wanted := []float64{0.25, 0.5, 0.75, 0.9}
+	for _, x := range slices.Backward(r.Thresholds) {
+		if len(wanted) > 0 && x.Recall >= wanted[0] {
+			lines = append(lines, []string{fmt.Sprintf("%.4g", x.Probability), percent(x.Share), percent(x.Recall), percent(x.Precision)})
+			wanted = slices.DeleteFunc(wanted, func(recall float64) bool { return recall <= x.Recall })
+		}
+	}
+	display.IndentedTable(w, lines)
+}
+
+// WriteCoverage shows how often the 90 % range was right, if any row had one.
+func WriteCoverage(w io.Writer, c typed.Coverage) {
+	if c.Ranges > 0 {
+		fmt.Fprintf(w, "The 90 %% range was right for %.1f %% of the last %s of them.\n",
+			100*float64(c.Right)/float64(c.Ranges), display.Count(c.Ranges))
+	}
+}

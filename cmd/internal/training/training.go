@@ -1,0 +1,202 @@
+// Package training trains models with the examples of a table, and measures how good they are.
+package training
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/dataset/table"
+	"github.com/jubatus/jubatus-go/cmd/internal/training/estimator"
+	"github.com/jubatus/jubatus-go/cmd/internal/training/examples"
+	"github.com/jubatus/jubatus-go/cmd/internal/training/outliergroup"
+	"github.com/jubatus/jubatus-go/cmd/internal/training/score"
+	"github.com/jubatus/jubatus-go/docs"
+	"github.com/jubatus/jubatus-go/learner/disk/newmodel"
+	"github.com/jubatus/jubatus-go/learner/engine/typed"
+)
+
+// Trainer trains models with the same rows.
+type Trainer struct {
+	Rows, Tests *examples.Converter // Tests is nil if there are none
+	Verbatim    bool                // whether configurations must not get the kinds of the columns
+	KeepOrder   bool                // whether the servers of a cluster must not learn at the same time
+	Progress    table.Progress
+}
+
+// Stopped returns why the rows have ended before their file, or nil.
+func (r *Trainer) Stopped() error {
+	if r.Rows.Stopped == nil && r.Tests != nil {
+		return r.Tests.Stopped
+	}
+	return r.Rows.Stopped
+}
+
+// Candidate is a trained model and how good it is. If methods are compared, there is one for each.
+type Candidate struct {
+	Model  *estimator.Model
+	Config []byte
+	Kinds  bool     // whether the model in this process records its columns
+	Labels []string // of a classifier
+
+	Method                 string // its name, if several are compared
+	Passes                 int    // how often it learned all rows
+	Seconds                float64
+	Rows                   int                 // that a model without labels has learned
+	Oddest                 []OddRow            // of an anomaly detector, sorted by score
+	Sample                 outliergroup.Sample // of the rows that an anomaly detector has learned
+	Learned                *score.Score        // of every row before it was learned; nil for a model without labels
+	Tested                 *score.Score        // of the test; nil if there is none
+	Rare                   *score.Rare         // nil unless a classifier has a rare label
+	Coverage               typed.Coverage      // of a regression's ranges in the test
+	Skipped, Weightless    int                 // rows without a label or an id, and with the weight 0
+	Warnings, TestWarnings []string
+	Err                    error // why the method is not comparable
+}
+
+// Score returns the score that counts.
+func (c *Candidate) Score() *score.Score { return cmp.Or(c.Tested, c.Learned) }
+
+// Teach trains a model that exists: a server, or one from a file. k is its knowledge.
+func (r *Trainer) Teach(ctx context.Context, m *estimator.Model, k *examples.Knowledge) (*Candidate, error) {
+	c := &Candidate{Model: m, Config: k.Config, Kinds: k.Kinds, Passes: 1}
+	err := r.measure(ctx, c, 0)
+	if err == nil {
+		c.Labels, err = m.Labels(ctx)
+	}
+	return c, err
+}
+
+// Train trains a new model with a configuration. The caller closes it, unless there is an error.
+func (r *Trainer) Train(ctx context.Context, config []byte) (*Candidate, error) {
+	return r.try(ctx, "", config, 0)
+}
+
+// try is Train with the name of the method and a limit for each pass. The candidate is nil if there is no model.
+func (r *Trainer) try(ctx context.Context, method string, config []byte, limit time.Duration) (*Candidate, error) {
+	k, err := examples.Configured(r.Rows.Type, config)
+	if err != nil {
+		return nil, err
+	}
+	k.Declarable = k.Declarable && !r.Verbatim
+	c := &Candidate{Method: method, Config: r.Rows.Declare(config, k), Kinds: k.Kinds, Passes: 1}
+	if r.Rows.Whole && k.Recommended && k.Edition < 3 { // a few hundred rows are too few for it to learn them just once
+		c.Passes = min(max(1, 1000/len(r.Rows.First)), 10)
+	}
+	if c.Model, err = estimator.Open(r.Rows.Type, c.Config, k); err != nil {
+		return nil, err
+	}
+	if err = r.measure(ctx, c, limit); err != nil {
+		c.Model.Close()
+	}
+	return c, err
+}
+
+// measure trains the model of a candidate with all rows, and tests it. Only the first pass counts for
+// the score of what it learned.
+func (r *Trainer) measure(ctx context.Context, c *Candidate, limit time.Duration) error {
+	r.Rows.Reset()
+	m := c.Model
+	step, end := r.Progress.Begin(strings.TrimSpace("learning "+c.Method), r.Rows.Estimate())
+	defer func() { end() }()
+	if m.Type == examples.NearestNeighbor {
+		return r.store(ctx, c, step)
+	}
+	if !examples.Supervised(m.Type) {
+		return c.observe(ctx, r.Rows, step)
+	}
+	begin := time.Now()
+	learn := pass{model: m, rows: r.Rows, score: score.New(m.Type), step: step, limit: limit, learn: true, keepOrder: r.KeepOrder}
+	err := learn.run(ctx)
+	c.Learned, c.Skipped, c.Weightless, c.Warnings = learn.score, learn.skipped, learn.weightless, r.Rows.Warnings()
+	c.Labels = slices.Collect(maps.Keys(c.Learned.Labels))
+	if err == nil && c.Learned.Rows == 0 && c.Weightless > 0 {
+		err = errors.New("all rows with a label have the weight 0")
+	} else if err == nil && c.Learned.Rows == 0 {
+		err = cmp.Or(r.Rows.Stopped, errors.New("no row has a label"))
+	}
+	for pass := 1; pass < c.Passes && err == nil; pass++ {
+		err = m.Learn(ctx, r.Rows.LabeledInMemory())
+	}
+	if s, ok := m.Transport().(interface{ Settle() }); ok && err == nil {
+		s.Settle()
+	}
+	calibration := beginCalibration(c)
+	known := &examples.Knowledge{}
+	if err == nil && r.Tests != nil && r.Tests.Format().Sparse() {
+		known, err = m.Knowledge(ctx)
+	}
+	if err == nil && r.Tests != nil && r.Rows.Stopped == nil {
+		end()
+		step, end = r.Progress.Begin(strings.TrimSpace("testing "+c.Method), r.Tests.Estimate())
+		c.Tested = score.New(m.Type)
+		c.Tested.CompareWith(c.Learned.Usual())
+		r.Tests.Follow(r.Rows, c.Labels, known)
+		test := pass{model: m, rows: r.Tests, score: c.Tested, calibration: calibration, step: step, limit: limit}
+		if err = test.run(ctx); err == nil && c.Tested.Rows == 0 {
+			err = r.Tests.Explain(errors.New("no row of the test has a label"))
+		}
+		c.TestWarnings = r.Tests.Warnings()
+		if r.Tests.Stopped != nil { // an interrupted test does not affect the model
+			c.Tested, err = nil, nil
+		}
+	}
+	if err == nil {
+		calibration.finish(ctx, c)
+	}
+	c.Seconds = time.Since(begin).Seconds()
+	return err
+}
+
+// patience is how long a method may take when several are compared.
+const patience = 30 * time.Second
+
+// Compare trains a model with each method. The best candidate comes first, and those that failed last. The
+// caller closes the model of the first one.
+func (r *Trainer) Compare(ctx context.Context) (all []*Candidate, err error) {
+	if !r.Rows.Whole || r.Tests != nil && !r.Tests.Whole {
+		return nil, fmt.Errorf("%s is larger than the memory for it, and --compare needs all rows several times", r.Rows.Name)
+	}
+	configs, err := docs.Examples(r.Rows.Type)
+	if err != nil {
+		return nil, err
+	}
+	for _, method := range slices.Sorted(maps.Keys(configs)) {
+		if strings.HasSuffix(method, "unlearner") { // the method of another one
+			continue
+		}
+		// The winner must record its columns, so that predict and servers read rows as the comparison did.
+		config := newmodel.WithEdition(string(configs[method]))
+		c, err := r.try(ctx, method, []byte(config), patience)
+		if c == nil {
+			return nil, err
+		}
+		if stopped := r.Stopped(); stopped != nil {
+			return nil, fmt.Errorf("%w before all methods were compared", stopped)
+		}
+		c.Err = err
+		place := slices.IndexFunc(all, c.better)
+		if place < 0 {
+			place = len(all)
+		}
+		if all = slices.Insert(all, place, c); len(all) > 1 {
+			all[max(place, 1)].Model.Close() // the one that is not the best, or no longer
+		}
+	}
+	if all[0].Err != nil {
+		return nil, fmt.Errorf("no method can learn this: %w", all[0].Err)
+	}
+	return all, nil
+}
+
+// better reports whether a candidate has succeeded, and another one has failed or has a worse score.
+func (c *Candidate) better(than *Candidate) bool {
+	a, _ := c.Score().Results()
+	b, _ := than.Score().Results()
+	return c.Err == nil && (than.Err != nil || a.Better(b))
+}

@@ -1,0 +1,242 @@
+// Package manifest defines the record in the coordination service that says which model a
+// cluster's servers may use, and on whose disks it is. It keeps one invariant:
+//
+//	Every acknowledged update of the current epoch is on the disk of a server in the roster,
+//	and is either in that server's journal or demanded by the floor.
+//
+// The record is only changed by compare-and-swap. The methods of Manifest are pure functions.
+package manifest
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/jubatus/jubatus-go/coord/records/changes"
+)
+
+// Manifest is the record of one cluster. Its methods never change the maps of their receiver.
+type Manifest struct {
+	// Legacy is set if the record is empty or the floor of release e1f43a6, as in ZooKeeper
+	// clusters and during an upgrade. Only the epoch's number and configuration and the floor
+	// are stored then, and a model with a higher epoch is admissible, too.
+	Legacy bool `json:"-"`
+
+	Cluster  string `json:"cluster"`  // a random id
+	Revision uint64 `json:"revision"` // counts changes
+	Epoch    Epoch  `json:"epoch"`
+
+	// Floor is the version vector that every model must contain.
+	Floor changes.Set `json:"floor"`
+	// Volatile is set while no disk has what the floor demands.
+	Volatile bool `json:"volatile,omitempty"`
+	// Uncommitted is set while the model may have data that neither a journal has nor the floor
+	// demands. The next master then makes a commit.
+	Uncommitted bool `json:"uncommitted,omitempty"`
+	// LossAccepted is when an operator last lowered the floor, in Unix microseconds.
+	LossAccepted uint64 `json:"loss_accepted,omitempty"`
+
+	// Hold names the file that an agent is loading into the servers, or writing from them. Until that
+	// agent clears it, they execute no calls of clients.
+	Hold string `json:"hold,omitempty"`
+	// Replacing is set with a Hold under which the servers exchange one whole model for another. Proxies then let
+	// calls wait, and servers that each have all of the model answer queries.
+	Replacing bool `json:"replacing,omitempty"`
+
+	// Roster has the servers that have been admitted and have not left, by their ids.
+	Roster map[string]Member `json:"roster"`
+	Ring   Ring              `json:"ring,omitzero"`
+
+	// Restored is the revision of the cached manifest from which this one was last rebuilt; see Recover.
+	Restored uint64 `json:"restored,omitempty"`
+	// Restores counts the steps back of the coordination service. Only a copy from before the last
+	// one has a revision that can be compared with Restored.
+	Restores uint64 `json:"restores,omitempty"`
+}
+
+// Epoch is the time between two replacements of a cluster's model.
+type Epoch struct {
+	// Number is 0 at first. Later epochs are numbered by their start in Unix microseconds, so
+	// that no number is used twice, even after the coordination service was restored.
+	Number uint64 `json:"number"`
+	Cause  string `json:"cause,omitempty"` // of its start
+	// Marker is the run of a synthetic change that only the loaded model has; 0 if the epoch
+	// began with an empty model.
+	Marker uint64 `json:"marker,omitempty"`
+	// Parts is set if several servers have loaded files of their own, each with updates that
+	// they had not shared yet.
+	Parts  bool   `json:"parts,omitempty"`
+	Config string `json:"config"` // with which the model learns
+}
+
+// Began returns the time of the epoch's start. It can be in the future if a clock was ahead when this or an earlier epoch began.
+func (e Epoch) Began() time.Time { return time.UnixMicro(int64(e.Number)) }
+
+// Causes of epochs. That of the method load is "load ID".
+const (
+	Clear         = "clear"
+	Backup        = "backup" // a tool or an agent has sent the model
+	Configuration = "configuration"
+)
+
+// Member is an entry of the roster.
+type Member struct {
+	Address string `json:"address"` // the last one, as host:port
+	Disk    bool   `json:"disk"`    // whether it has a state directory
+}
+
+// Admits reports whether servers may use a model.
+func (m Manifest) Admits(v changes.Model) bool {
+	return (m.Legacy || v.Clears == m.Epoch.Number) && v.Covers(m.LegacyFloor())
+}
+
+// LegacyFloor returns what release e1f43a6 records of a manifest.
+func (m Manifest) LegacyFloor() changes.Floor {
+	return changes.Floor{Clears: m.Epoch.Number, Changes: m.Floor, Config: m.Epoch.Config}
+}
+
+// Has reports whether a server is in the roster.
+func (m Manifest) Has(id string) bool {
+	_, ok := m.Roster[id]
+	return ok
+}
+
+// OnDisk reports whether any server in the roster has a state directory.
+func (m Manifest) OnDisk() bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(m.Roster)), func(x Member) bool { return x.Disk })
+}
+
+// Away returns the sorted ids of the members that have a state directory and are not registered.
+func (m Manifest) Away(registered Servers) (ids []string) {
+	for _, id := range slices.Sorted(maps.Keys(m.Roster)) {
+		if m.Roster[id].Disk && !registered.Has(id) {
+			ids = append(ids, id)
+		}
+	}
+	return ids
+}
+
+// Dormant reports whether the model is only on the disks of members that are away. A server
+// without a model must wait for one of them, even if the floor demands nothing yet.
+func (m Manifest) Dormant(registered Servers) bool {
+	return m.OnDisk() && !slices.ContainsFunc(registered, func(s Server) bool { return m.Has(s.ID) })
+}
+
+// Admit adds a server to the roster. It drops members without a disk whose session has ended.
+func (m Manifest) Admit(s Server, registered Servers) Manifest {
+	m = m.keep(func(id string, x Member) bool { return x.Disk || registered.Has(id) })
+	m.Roster[s.ID] = s.Member()
+	m.Volatile = m.Volatile && !s.Disk
+	return m.withMachine(s)
+}
+
+// Forget removes a server from the roster. The floor stays.
+func (m Manifest) Forget(id string) Manifest {
+	return m.keep(func(other string, _ Member) bool { return other != id })
+}
+
+// AcceptLoss forgets all members that are away and lets the newest remaining model replace the floor.
+func (m Manifest) AcceptLoss(registered Servers, now time.Time) Manifest {
+	if m.Legacy {
+		return Manifest{Legacy: true, Epoch: Epoch{Config: m.Epoch.Config}}
+	}
+	m = m.running(registered)
+	m.Floor, m.Volatile, m.Uncommitted, m.LossAccepted = nil, false, true, later(m.LossAccepted, now)
+	return m
+}
+
+// Begin starts an epoch, whose number it chooses. Members that are away have nothing of it, and
+// are dropped. onDisk reports whether a disk has the model with the epoch's marker. If there is a
+// ring, all members become owners, and so does every other server that loads a part of a model.
+func (m Manifest) Begin(e Epoch, onDisk bool, registered Servers, now time.Time) Manifest {
+	m = m.running(registered)
+	e.Number = later(m.Epoch.Number, now)
+	m.Epoch, m.Floor, m.Volatile, m.Uncommitted = e, nil, false, e.Parts
+	if e.Marker != 0 {
+		m.Floor, m.Volatile = changes.Set{e.Marker: 1}, !onDisk && !m.OnDisk()
+	}
+	if m.Ring.Copies == 0 {
+		return m
+	}
+	for _, s := range registered {
+		if e.Marker != 0 && s.ID != "" && !m.Has(s.ID) {
+			m = m.Admit(s, registered)
+		}
+	}
+	return m.restartRing(e.Marker == 0)
+}
+
+// Raise adds changes of a model of an epoch to the floor.
+func (m Manifest) Raise(epoch uint64, more changes.Set) Manifest {
+	if epoch != m.Epoch.Number { // only with Legacy
+		m.Epoch.Number, m.Floor = epoch, nil
+	}
+	m.Floor = m.Floor.Union(more)
+	return m
+}
+
+// Demands reports whether the floor contains some changes.
+func (m Manifest) Demands(some changes.Set) bool {
+	return changes.Model{Changes: m.Floor}.Covers(changes.Floor{Changes: some})
+}
+
+// Recover undoes a step back of the coordination service, such as a restore, with the copy that a
+// server of the same cluster has cached. Epochs and accepted losses only move forward, and so does
+// the floor between them. Roster and ring are those of the latest copy, even if a server with an
+// earlier one has changed the manifest since. changed is false if the copy adds nothing.
+func (m Manifest) Recover(cached Manifest) (next Manifest, changed bool) {
+	order := slices.Compare([]uint64{cached.Epoch.Number, cached.LossAccepted}, []uint64{m.Epoch.Number, m.LossAccepted})
+	switch {
+	case cached.Legacy, order < 0:
+		return m, false
+	case m.Legacy, order > 0:
+		return m.rebuilt(cached), true
+	case cached.Revision > m.Revision, cached.Restores < m.Restores && cached.Revision > m.Restored:
+		next = m.rebuilt(cached)
+		if cached.Volatile {
+			next.Floor, next.Volatile = m.Floor, m.Volatile
+		} else if !m.Volatile {
+			next = next.Raise(m.Epoch.Number, m.Floor)
+		}
+		return next, true
+	case cached.Volatile, m.Demands(cached.Floor):
+		return m, false
+	}
+	return m.Raise(m.Epoch.Number, cached.Floor), true
+}
+
+// rebuilt returns a cached manifest as the successor of m.
+func (m Manifest) rebuilt(cached Manifest) Manifest {
+	cached.Restored, cached.Revision = max(cached.Revision, m.Restored), max(cached.Revision, m.Revision)
+	cached.Restores = max(cached.Restores+1, m.Restores)
+	if cached.Ring.Copies > 0 {
+		cached.Ring.Version = max(cached.Ring.Version, m.Ring.Version) + 1
+	}
+	return cached
+}
+
+// running drops the members that are not registered.
+func (m Manifest) running(registered Servers) Manifest {
+	return m.keep(func(id string, _ Member) bool { return registered.Has(id) })
+}
+
+// keep returns a manifest with a roster of its own, which has the wanted members.
+func (m Manifest) keep(wanted func(id string, x Member) bool) Manifest {
+	roster := make(map[string]Member, len(m.Roster)+1)
+	var former []string
+	for id, x := range m.Roster {
+		if wanted(id, x) {
+			roster[id] = x
+		} else {
+			former = append(former, id)
+		}
+	}
+	m.Roster = roster
+	slices.Sort(former)
+	return m.without(former)
+}
+
+// later returns the time in Unix microseconds, but more than an earlier result even if clocks differ.
+func later(before uint64, now time.Time) uint64 {
+	return max(before+1, uint64(max(now.UnixMicro(), 0)))
+}

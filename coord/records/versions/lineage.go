@@ -1,0 +1,290 @@
+package versions
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/jubatus/jubatus-go/internal/clock"
+	"github.com/jubatus/jubatus-go/internal/files"
+)
+
+// This file decides from which versions a model descends.
+//
+// Versions alone cannot show that, because a rollback makes their history a tree:
+//
+//	1 ── 2 ── 3 ── 4        a rollback to 2 has discarded 3 and 4
+//	      ╲
+//	       5 ── 6 ── now    the ancestors are 6, 5, 2 and 1
+//
+// So a lineage records each replacement of the model. Between two replacements, each version descends from the one before it.
+
+// Replacement is a moment at which another model took the place of the one that answered.
+type Replacement struct {
+	Time time.Time `json:"time"`
+	// Cause is the command that has replaced the model, such as Rollback. It is empty for the first model of a history.
+	Cause string `json:"cause,omitempty"`
+	// From is the number of the version to which a rollback has returned. It is 0 for other causes, and for a file that
+	// could not become a version because the disk had no room.
+	From uint64 `json:"from,omitempty"`
+	// Model and Epoch together identify the new model. Model is the id of the wanted model, which a promotion changes.
+	// A standalone server has none.
+	Model string `json:"model,omitempty"`
+	Epoch uint64 `json:"epoch"`
+}
+
+// Lineage has the latest replacements in a history, the oldest first. Successive ones differ in Model or Epoch.
+// A lineage is never changed in place, because copies of a record share it.
+type Lineage []Replacement
+
+// maxReplacements bounds a lineage, which is a part of the record of wanted models.
+const maxReplacements = 50
+
+// With returns the lineage after a replacement. It ignores one that the lineage already ends with, so callers can report
+// the present model repeatedly.
+func (l Lineage) With(r Replacement) Lineage {
+	if len(l) > 0 && sameModel(l.Latest(), r) {
+		return l
+	}
+
+	dropped := max(len(l)+1-maxReplacements, 0)
+	return append(slices.Clone(l[dropped:]), r)
+}
+
+// sameModel reports whether two replacements have brought the same model.
+func sameModel(a, b Replacement) bool { return a.Model == b.Model && a.Epoch == b.Epoch }
+
+// Latest returns the replacement with which the present model has begun. It is zero if there is none.
+func (l Lineage) Latest() Replacement {
+	if len(l) == 0 {
+		return Replacement{}
+	}
+	return l[len(l)-1]
+}
+
+// Misdated reports whether the lineage ends with a promotion whose time is in the future. No version would belong to the promoted
+// model until then. If even the first of the ascending entries is in the future, the wrong clock is probably that of now.
+func (l Lineage) Misdated(entries []Entry, now time.Time) bool {
+	r := l.Latest()
+	clockIsBehind := len(entries) > 0 && clock.InFuture(entries[0].Time, now)
+	return r.Cause == Promote && clock.InFuture(r.Time, now) && !clockIsBehind
+}
+
+// Redated returns the lineage with t as the time of its latest replacement. It must not be empty.
+func (l Lineage) Redated(t time.Time) Lineage {
+	l = slices.Clone(l)
+	l[len(l)-1].Time = t
+	return l
+}
+
+// precedes reports whether a version has the model that a replacement has brought, or a later state of that.
+func (r Replacement) precedes(e Entry) bool {
+	if e.Imported() {
+		return false
+	}
+
+	// Nothing came before the first model. The zero Replacement stands for it if the lineage is empty.
+	firstModel := r.Cause == ""
+	// Other replacements begin a new epoch, but a model and its challenger can have the same one.
+	keptSince := e.State.Epoch == r.Epoch && (r.Cause != Promote || e.Time.After(r.Time))
+	return firstModel || keptSince
+}
+
+// lacksVersion reports whether a replacement has brought a trained model that none of the entries has. The archiver then
+// stores it ahead of its schedule, because no rollback could return to it.
+func (r Replacement) lacksVersion(entries []Entry) bool {
+	trained := slices.Contains([]string{Load, Restore, Promote, Rollback}, r.Cause)
+	wasVersion := r.From != 0
+	return trained && !wasVersion && !slices.ContainsFunc(entries, r.precedes)
+}
+
+// At returns the latest version from which the model at a time has descended. The entries must be in ascending order.
+func (l Lineage) At(entries []Entry, t time.Time) (Entry, error) {
+	// Find the replacement with which the model of that time began. A version proves one whose own time is wrong.
+	until := keptUntil(entries, t)
+	var origin Replacement
+	for _, r := range l {
+		if !r.Time.After(t) || r.Cause != "" && slices.ContainsFunc(until, r.precedes) {
+			origin = r
+		}
+	}
+
+	// Its latest version is the answer. Until it has one, the target of its rollback stands for it.
+	for _, e := range slices.Backward(until) {
+		if origin.precedes(e) {
+			return e, nil
+		}
+	}
+	if e, ok := Find(entries, origin.From); ok {
+		return e, nil
+	}
+
+	// An earlier version would be of another model, so the user has to ask for that by its number.
+	when := t.Local().Format(time.DateTime)
+	if t.Equal(maxTime) {
+		when = "now"
+	}
+	switch {
+	case len(entries) == 0:
+		return Entry{}, ErrNone
+	case len(until) == 0:
+		return Entry{}, fmt.Errorf("there is no version from %s or earlier: the first is %d, of %s", when, entries[0].Number, entries[0].When())
+	}
+	return Entry{}, fmt.Errorf("no version has the model of %s, which began with the %s at %s. Version %d is from before that: to use it, give its number",
+		when, origin.Cause, origin.Time.Local().Format(time.DateTime), until[len(until)-1].Number)
+}
+
+// keptUntil returns the first of some ascending entries, up to the time t. If wrong clocks have put their times out of order,
+// it ends where the fewest times contradict that.
+func keptUntil(entries []Entry, t time.Time) []Entry {
+	var end, balance, best int
+	for i, e := range entries {
+		if e.Time.After(t) {
+			balance--
+		} else {
+			balance++
+		}
+		if balance > best {
+			end, best = i+1, balance
+		}
+	}
+	return entries[:end]
+}
+
+// ErrNone is the error for choosing among no versions.
+var ErrNone = errors.New("there is no version yet")
+
+// Last returns the version that "--to last" selects. The entries must be in ascending order.
+//
+//   - Usually, that is the newest version.
+//   - After a clear, a load or a promotion, it is the version from just before until there is a newer one, so "last" undoes the
+//     command. The version that only records what such a command has brought does not count.
+//   - After a rollback, it is the rollback's target until there is a newer version. So "last" never undoes a rollback.
+func (l Lineage) Last(entries []Entry) (Entry, error) {
+	rollback := -1 // the index of the latest one
+	for i, r := range l {
+		if r.Cause == Rollback {
+			rollback = i
+		}
+	}
+
+	sinceRollback := func(e Entry) bool {
+		if rollback < 0 || l[rollback].precedes(e) {
+			return true
+		}
+
+		// Versions of later models count, too. The lineage can lack an epoch that has ended at once, but epochs only grow.
+		later := l[rollback+1:]
+		inLaterEpoch := len(later) > 0 && e.State.Epoch > l[rollback].Epoch
+		ofLaterModel := slices.ContainsFunc(later, func(r Replacement) bool { return r.precedes(e) })
+		keptByRollback := e.Cause == Rollback // it has the discarded model
+		return !keptByRollback && (inLaterEpoch || ofLaterModel)
+	}
+	for _, e := range slices.Backward(entries) {
+		recordsReplacement := e.After != ""
+		if !recordsReplacement && sinceRollback(e) {
+			return e, nil
+		}
+	}
+
+	// No version counts. Without the replacements after the latest rollback, At returns its target.
+	if rollback >= 0 {
+		l = l[:rollback+1]
+	}
+	return l.At(entries, maxTime)
+}
+
+// maxTime is later than all versions and replacements, so the model at that time is the present one.
+var maxTime = time.Date(9999, 1, 1, 0, 0, 0, 0, time.UTC)
+
+// prioritized returns ascending entries in the order in which they are deleted when the disk is short of space: the oldest
+// first, and the latest ancestor of the present model last.
+func (l Lineage) prioritized(entries []Entry) []Entry {
+	ancestor, err := l.At(entries, maxTime)
+	if err != nil {
+		return entries
+	}
+	return append(slices.DeleteFunc(slices.Clone(entries), func(e Entry) bool { return e.Number == ancestor.Number }), ancestor)
+}
+
+// ancestors returns the numbers of the versions from which the present model descends. These are the versions since the latest
+// replacement and, if that was a rollback, its target with the ancestors of that.
+func (l Lineage) ancestors(entries []Entry) map[uint64]bool {
+	found := map[uint64]bool{}
+	for {
+		origin := l.Latest()
+		for _, e := range entries {
+			if origin.precedes(e) {
+				found[e.Number] = true
+			}
+		}
+
+		at := slices.IndexFunc(entries, func(e Entry) bool { return e.Number == origin.From })
+		if at < 0 {
+			return found
+		}
+		target := entries[at]
+		found[target.Number] = true
+		if target.Imported() {
+			return found
+		}
+
+		// Continue with the model that the target is a version of.
+		entries = entries[:at]
+		for !l.Latest().precedes(target) {
+			l = l[:len(l)-1]
+		}
+	}
+}
+
+// Public returns what users see of ascending entries. It marks those as discarded that are no ancestors of the present model.
+func (l Lineage) Public(entries []Entry) []Version {
+	ancestors := l.ancestors(entries)
+	all := make([]Version, len(entries))
+	for i, e := range entries {
+		all[i] = e.Version
+		all[i].Discarded = !ancestors[e.Number]
+	}
+	return all
+}
+
+// Base returns the number of examples with which an epoch has begun. That is known only after a rollback whose target is
+// still among the entries, and 0 otherwise.
+func (l Lineage) Base(entries []Entry, epoch uint64) uint64 {
+	for _, r := range slices.Backward(l) {
+		if r.Epoch == epoch {
+			e, _ := Find(entries, r.From)
+			return e.Examples
+		}
+	}
+	return 0
+}
+
+const lineageFile = "lineage.json"
+
+// Lineage returns this machine's copy of a history's lineage. It is empty if the file is missing or damaged.
+func (s Store) Lineage(id string) (l Lineage) {
+	text, _ := files.Read(filepath.Join(s.folder(id), lineageFile), maxEntry) // most models have never been replaced
+	if json.Unmarshal(text, &l) != nil {
+		return nil
+	}
+	return l
+}
+
+// SetLineage stores the lineage of a history, unless it has not changed.
+func (s Store) SetLineage(id string, l Lineage) error {
+	same := func(a, b Replacement) bool { return sameModel(a, b) && a.Time.Equal(b.Time) }
+	if slices.EqualFunc(s.Lineage(id), l, same) {
+		return nil
+	}
+
+	if err := cmp.Or(checkID(id), files.MkdirAll(s.folder(id))); err != nil {
+		return err
+	}
+	text, _ := json.Marshal(l) // it has only strings, integers and times
+	return files.Replace(filepath.Join(s.folder(id), lineageFile), text)
+}

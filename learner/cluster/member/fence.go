@@ -1,0 +1,80 @@
+package member
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/coord/records/manifest"
+	"github.com/jubatus/jubatus-go/internal/wait/waitlock"
+	"github.com/jubatus/jubatus-go/learner/cluster/membership"
+)
+
+// fenceLimit is how long a call waits for the manifest, and how long calls do without it after a failed read.
+const fenceLimit = time.Second
+
+// Fence keeps a server that has withdrawn from serving a model which its cluster has replaced since.
+//
+// No clear or load waits for such a server. So the server reads the manifest after each call has arrived, and calls that
+// arrive together share a read. It neither caches nor follows that manifest, because its disk may hang.
+type Fence struct {
+	n *node
+
+	reads atomic.Uint64 // how many have begun
+
+	reading   waitlock.Mutex // guards the following fields
+	completed uint64         // the number of the latest read that has ended
+	failed    time.Time      // when that has failed, or zero
+	latest    manifest.Manifest
+	known     bool // whether any read has succeeded
+}
+
+// Check returns why the server must refuse a call that has just arrived, or nil. While the coordination service does
+// not answer, the last manifest that Check has read decides. session is that of the process, not of the server.
+func (f *Fence) Check(ctx context.Context, session coord.Session, update bool) error {
+	earlier := f.reads.Load()
+	if err := f.reading.LockContext(ctx); err != nil {
+		return err
+	}
+	defer f.reading.Unlock()
+
+	unreachable := !f.failed.IsZero() && (!session.Valid || time.Since(f.failed) < fenceLimit)
+	if f.completed <= earlier && !unreachable {
+		f.read()
+	}
+	if !f.known {
+		return nil
+	}
+
+	now, _, err := f.n.Member.reconcile(f.latest)
+	if err != nil {
+		return err
+	}
+	return membership.Fenced(now, f.n.Member.Server(), f.n.Replica.Current(), update)
+}
+
+// read reads the manifest. Other calls use the result, so it does not end with the present one. Nor does it end with the
+// mixer, since a server that is stopping still gets calls.
+func (f *Fence) read() {
+	ctx, cancel := context.WithTimeout(context.Background(), fenceLimit)
+	defer cancel()
+
+	number := f.reads.Add(1)
+	record, err := f.n.Member.Store.Read(ctx)
+	f.completed = number
+	if err != nil {
+		f.failed = time.Now()
+		return
+	}
+
+	f.failed = time.Time{}
+	f.latest, f.known = record.Manifest, true
+}
+
+// Needless reports whether the server has checked the manifest in its present session. Every later clear or load then
+// waits for it.
+func (f *Fence) Needless() bool {
+	session := f.n.coordinator.Session()
+	return session.Valid && f.n.Status.State().Confirmed == session.ID
+}

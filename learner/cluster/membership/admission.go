@@ -1,0 +1,150 @@
+package membership
+
+import (
+	"github.com/jubatus/jubatus-go/coord/records/changes"
+	"github.com/jubatus/jubatus-go/coord/records/manifest"
+)
+
+// Admission decides which models a master may use, as of one reading of the cluster's record. Where a
+// method returns a manifest that is not nil, that must replace the record as it was read.
+type Admission interface {
+	// Check returns nil if servers may use a model, and otherwise ErrEpoch or ErrFloor.
+	Check(v changes.Model) error
+	// Strict reports whether a MIX needs at least one diff of such a model.
+	Strict() bool
+	// Floor returns what every such model contains.
+	Floor() changes.Floor
+	// Start decides whether a server may use its model although there is no other server.
+	Start(own changes.Model) (*manifest.Manifest, error)
+	// Adopt decides whether a server may replace its model by another, whose version may be unknown.
+	// Writing the record back keeps masters from raising the floor above that one meanwhile.
+	Adopt(own changes.Model, joined bool, other *changes.Model) (Adoption, error)
+	// Raise lets servers delete the changes that all have on disk.
+	Raise(kept changes.Floor) *manifest.Manifest
+}
+
+// Adoption is what a server does before it takes another model.
+type Adoption struct {
+	Write   *manifest.Manifest
+	Aside   bool // keep the present model, which has changes that the other lacks
+	Forever bool // and never delete it, because no journal may have these
+}
+
+// Managed is the admission of a cluster with a manifest.
+type Managed struct {
+	Manifest manifest.Manifest
+	Dormant  bool // see manifest.Manifest.Dormant
+}
+
+// Check implements Admission. A model without a name has never been in a MIX.
+func (a Managed) Check(v changes.Model) error {
+	switch {
+	case v.Clears != a.Manifest.Epoch.Number:
+		return ErrEpoch
+	case !a.Manifest.Admits(v), v.Name == 0 && a.Dormant:
+		return ErrFloor
+	}
+	return nil
+}
+
+// Strict implements Admission.
+func (Managed) Strict() bool { return true }
+
+// Floor implements Admission.
+func (a Managed) Floor() changes.Floor { return a.Manifest.LegacyFloor() }
+
+// Start implements Admission.
+func (a Managed) Start(own changes.Model) (*manifest.Manifest, error) { return nil, a.Check(own) }
+
+// Adopt implements Admission.
+func (a Managed) Adopt(own changes.Model, joined bool, other *changes.Model) (Adoption, error) {
+	if own.Clears != a.Manifest.Epoch.Number {
+		return Adoption{}, ErrEpoch
+	}
+	if err := prefer(a, own, joined, other); err != nil {
+		return Adoption{}, err
+	}
+	// After a MIX that has reached only some servers, the others replay what they have contributed.
+	aside := !other.Covers(changes.Floor{Clears: own.Clears, Changes: own.Changes})
+	return Adoption{&a.Manifest, aside, !a.Manifest.Admits(own)}, nil
+}
+
+// Raise implements Admission.
+func (a Managed) Raise(kept changes.Floor) *manifest.Manifest {
+	if kept.Clears != a.Manifest.Epoch.Number {
+		return nil
+	}
+	return raise(a.Manifest, kept)
+}
+
+// Unmanaged is the admission of a cluster without a manifest: with ZooKeeper, or with older processes.
+// Its record is only a floor. The zero value is that of a server without a state directory, which
+// cannot know which changes are missing, and so admits every model and writes nothing.
+type Unmanaged struct {
+	Record manifest.Manifest
+	Disk   bool
+	Config string // the server's, which it records with every write
+}
+
+// Check implements Admission.
+func (a Unmanaged) Check(v changes.Model) error {
+	if !v.Covers(a.Floor()) {
+		return ErrFloor
+	}
+	return nil
+}
+
+// Strict implements Admission. Servers of the original do not describe their diffs.
+func (Unmanaged) Strict() bool { return false }
+
+// Floor implements Admission.
+func (a Unmanaged) Floor() changes.Floor { return a.Record.LegacyFloor() }
+
+// Start implements Admission.
+func (a Unmanaged) Start(own changes.Model) (*manifest.Manifest, error) {
+	if err := a.Check(own); err != nil || a.Record.Epoch.Config == a.Config {
+		return nil, err
+	}
+	return a.write(&a.Record), nil
+}
+
+// Adopt implements Admission.
+func (a Unmanaged) Adopt(own changes.Model, joined bool, other *changes.Model) (Adoption, error) {
+	if !a.Disk || other == nil {
+		return Adoption{}, nil
+	}
+	return Adoption{Write: a.write(&a.Record)}, prefer(a, own, joined, other)
+}
+
+// Raise implements Admission. A floor with a later epoch excludes the models of servers that are away.
+func (a Unmanaged) Raise(kept changes.Floor) *manifest.Manifest {
+	return a.write(raise(a.Record, kept))
+}
+
+func (a Unmanaged) write(next *manifest.Manifest) *manifest.Manifest {
+	if next == nil || !a.Disk {
+		return nil
+	}
+	next.Epoch.Config = a.Config
+	return next
+}
+
+// prefer returns nil if the other model is admissible, and not worse than the server's own.
+func prefer(a Admission, own changes.Model, joined bool, other *changes.Model) error {
+	err := ErrFloor
+	if other != nil {
+		err = a.Check(*other)
+	}
+	if joined && a.Check(own) == nil && (err != nil || !other.Newer(own) && !other.Rivals(own)) {
+		return ErrNotNewer
+	}
+	return err
+}
+
+func raise(m manifest.Manifest, kept changes.Floor) *manifest.Manifest {
+	if (changes.Model{Clears: m.Epoch.Number, Changes: m.Floor}).Covers(kept) {
+		return nil
+	}
+	m = m.Raise(kept.Clears, kept.Changes)
+	return &m
+}

@@ -1,0 +1,154 @@
+package mix
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/coord/records/changes"
+	"github.com/jubatus/jubatus-go/internal/wait"
+	"github.com/jubatus/jubatus-go/learner/cluster/holders"
+	"github.com/jubatus/jubatus-go/learner/cluster/membership"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// This file shares the updates of a server that has missed a MIX, from the copies that its holder has (see package
+// copies). Three rules make each update count once:
+//
+//   - A holder borrows the copies of a run that the last result has not continued, just before its next diff.
+//   - A master never combines two diffs that continue the same run.
+//   - A node refuses a result in which another diff has continued a run that it has not shared yet. It then copies a
+//     model, and replays only what that lacks.
+
+// holdsCopies reports whether this node can have copies of other nodes' updates.
+func (m *mixer) holdsCopies() bool { return m.State != nil && m.State.Holds() }
+
+// owed returns the copied changes that no MIX has brought to this node.
+func (m *mixer) owed() changes.Set {
+	if m.State == nil {
+		return nil
+	}
+	return m.State.Owed()
+}
+
+// overdue is how long after the last round a holder waits for the next one. The server that has made the updates normally
+// starts that earlier.
+const overdue = minRoundGap + checkInterval
+
+// requestRoundsForCopies makes sure that there is a MIX after copies have arrived, even if their server is lost.
+func (p *participant) requestRoundsForCopies() {
+	for wait.Sleep(p.ctx, checkInterval) {
+		_, lastRound := p.scheduler.unsharedUpdates()
+		switch {
+		case len(p.owed()) == 0:
+			wait.For(p.ctx, p.State.CopiesArrived())
+		case time.Since(lastRound) >= overdue && !p.borrowingDeferred.Load():
+			p.scheduler.requestRound()
+		}
+	}
+}
+
+// noteAbsentRuns is called after a result has been added to a model with the version before. The caller holds p.diffLock.
+func (p *participant) noteAbsentRuns(before changes.Model) {
+	// A server that takes part continues its run in every round, because making a diff is a record of its journal, too.
+	now := p.replica.Current()
+	p.absentRuns = slices.DeleteFunc(slices.Sorted(maps.Keys(p.owed())), func(run uint64) bool {
+		return now.Changes[run] > before.Changes[run]
+	})
+
+	wanted := len(p.absentRuns) > 0 && !p.borrowingDeferred.Load()
+	p.wantsToBorrow.Store(wanted)
+	if wanted {
+		p.scheduler.requestRound()
+	}
+}
+
+// wantsAnotherRound is the answer to a chunked put_diff of a node that will borrow in the next round.
+var wantsAnotherRound = mpack.AppendBool(nil, true)
+
+var errEarlierRelease = errors.New("a server of an earlier release could count borrowed updates twice")
+
+// borrowForAbsentRuns is called before a diff is made. After an error, the node must not send one. The caller holds
+// p.diffLock.
+func (p *participant) borrowForAbsentRuns() error {
+	if !p.holdsCopies() {
+		return nil
+	}
+	runs, pending := p.absentRuns, len(p.State.Borrowed()) > 0
+	p.absentRuns = nil
+	if len(runs) == 0 && !pending {
+		return nil
+	}
+
+	// Every node of this round has registered before now, so a new reading shows them all.
+	err := p.checkAllKnowCopies()
+	p.borrowingDeferred.Store(errors.Is(err, errEarlierRelease))
+	switch {
+	case err != nil && !pending:
+		p.absentRuns = runs
+		return nil
+	case errors.Is(err, errEarlierRelease):
+		p.server.Status.Report(membership.Damaged) // only another model is free of the borrowed changes
+		return err
+	case err != nil || !p.server.Status.State().Current:
+		return err
+	}
+
+	for _, run := range runs {
+		replayed, err := p.State.Borrow(p.ctx, run)
+		if err != nil {
+			p.Log.Warn("the copies of another server's updates cannot be replayed: " + err.Error())
+		}
+		if replayed > 0 {
+			p.Log.Info(fmt.Sprintf("replayed the copies of %d changes whose server has missed a MIX", replayed))
+			p.Updated(replayed)
+		}
+	}
+	return nil
+}
+
+// checkAllKnowCopies returns errEarlierRelease unless all registered servers obey the rules of this file.
+func (p *participant) checkAllKnowCopies() error {
+	ctx, cancel := context.WithTimeout(p.ctx, coordinationTimeout)
+	defer cancel()
+	registered, err := p.server.Member.Store.Registered(ctx)
+	if err == nil && !holders.Supported(registered) {
+		return errEarlierRelease
+	}
+	return err
+}
+
+// hasUnsharedChangesOf reports whether a result has changes that would also stay in this node's next diff. Either a holder
+// has borrowed them from this node, or this node has borrowed them. The caller must hold the model's lock.
+func (p *participant) hasUnsharedChangesOf(result *changes.Result, includesOwnDiff bool) bool {
+	shared := p.replica.Version()
+	if includesOwnDiff {
+		shared.Changes = shared.Changes.Union(p.sentChanges)
+	}
+	return shared.Overlap(p.journal.Own(), result.Changes)
+}
+
+var errOverlap = errors.New("another diff has some of its changes")
+
+// withoutOverlaps returns those of some nodes whose diffs can be added to base together, in the same order. Of two that
+// overlap, it prefers the one with more changes, which is nearly always that of their own server.
+func withoutOverlaps(nodes []coord.Identity, described map[coord.Identity]changes.Diff, base changes.Model) []coord.Identity {
+	largestFirst := slices.SortedStableFunc(slices.Values(nodes), func(a, b coord.Identity) int {
+		return cmp.Compare(base.Lacks(described[b].Own), base.Lacks(described[a].Own))
+	})
+
+	var claimed changes.Set
+	overlapping := map[coord.Identity]bool{}
+	for _, id := range largestFirst {
+		own := described[id].Own
+		if overlapping[id] = base.Overlap(own, claimed); !overlapping[id] {
+			claimed = claimed.Union(own)
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(nodes), func(id coord.Identity) bool { return overlapping[id] })
+}

@@ -1,0 +1,62 @@
+package watchdog
+
+import (
+	"time"
+
+	"github.com/jubatus/jubatus-go/coord/records/changes"
+	"github.com/jubatus/jubatus-go/coord/records/health"
+	"github.com/jubatus/jubatus-go/coord/records/manifest"
+)
+
+// This file reports which data a server has, so that others know whether they can do without it.
+
+// Contents are the data of a server.
+type Contents struct {
+	Model        changes.Model // the version of its model
+	Acknowledged changes.Set   // its own updates
+	Predictions  bool          // whether any wait for labels
+}
+
+// survey is the result of Server.Contents. A goroutine of its own takes it, because the driver must not block.
+type survey struct {
+	Contents
+	began time.Time
+}
+
+// surveyLife is how long a survey is valid. It covers several steps of the driver.
+const surveyLife = 2 * time.Second
+
+func (w *Watchdog) takeSurvey() {
+	began := time.Now()
+	w.survey.Store(&survey{w.Contents(), began})
+}
+
+// describe adds the contents to a server's report, unless they are outdated. others are the reports of its peers.
+func (s *survey) describe(r *health.Report, now manifest.Manifest, others health.Reports) {
+	if time.Since(s.began) >= surveyLife {
+		return
+	}
+
+	// A server outside the roster has to wait for the members that have a disk.
+	independent := now.Has(r.ID) || !now.OnDisk()
+	r.Standby = independent && now.Admits(s.Model)
+
+	switch withdrawn := others.Withdrawn(); {
+	case r.Withdrawn != "" && !s.Predictions:
+		r.Acknowledged = &health.Updates{Epoch: s.Model.Clears, Changes: s.Acknowledged}
+	case r.Withdrawn == "" && len(withdrawn) > 0:
+		r.Mixed = s.mixed(withdrawn)
+	}
+}
+
+// mixed returns the updates of some servers that the model has. It leaves out all others, so that the report does not
+// change with every MIX.
+func (s *survey) mixed(servers health.Reports) *health.Updates {
+	has := changes.Set{}
+	for _, r := range servers {
+		if r.Acknowledged != nil {
+			has = has.Union(r.Acknowledged.Changes.Intersection(s.Model.Changes))
+		}
+	}
+	return &health.Updates{Epoch: s.Model.Clears, Changes: has}
+}

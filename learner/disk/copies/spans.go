@@ -1,0 +1,61 @@
+package copies
+
+import (
+	"slices"
+
+	"github.com/jubatus/jubatus-go/coord/records/changes"
+)
+
+// span describes consecutive batches in one segment of a store's log.
+type span struct {
+	Origin
+	after, last uint64 // as in Batch
+	first       uint64 // the number of the log's record with the first batch
+}
+
+// spans is the index of a store, in the order of its log.
+type spans []span
+
+// with returns the index after the log's record with a number has stored b. segment is the first record of its segment.
+func (all spans) with(b Batch, record, segment uint64) spans {
+	for i := len(all) - 1; i >= 0 && all[i].first >= segment; i-- {
+		if s := &all[i]; s.Origin == b.Origin {
+			if b.After < s.after || b.After > s.last {
+				break
+			}
+			s.last = max(s.last, b.Last)
+			return all
+		}
+	}
+	return append(all, span{b.Origin, b.After, b.Last, record})
+}
+
+// continuedBy reports whether b follows on a stored batch.
+func (all spans) continuedBy(b Batch) bool {
+	return slices.ContainsFunc(all, func(s span) bool { return s.Origin == b.Origin && s.after <= b.After && b.After <= s.last })
+}
+
+// reach returns the changes that a model would have with all copies that follow on its own without a gap.
+func (all spans) reach(model changes.Model) changes.Set {
+	has := model.Changes.Union(nil)
+	for grown := true; grown; {
+		grown = false
+		for _, s := range all {
+			if s.Epoch == model.Clears && s.after <= has[s.Run] && has[s.Run] < s.last {
+				has[s.Run], grown = s.last, true
+			}
+		}
+	}
+	return has
+}
+
+// needed returns the spans that some model of a cluster may lack and could use. model is that of the holder.
+func (all spans) needed(floor changes.Floor, model changes.Model) spans {
+	reach := all.reach(model)
+	return slices.DeleteFunc(slices.Clone(all), func(s span) bool {
+		replaced := s.Epoch < floor.Clears
+		inEveryModel := s.Epoch == floor.Clears && floor.Changes.Has(s.Run, s.last)
+		afterGap := s.Epoch == model.Clears && !reach.Has(s.Run, s.last)
+		return replaced || inEveryModel || afterGap
+	})
+}

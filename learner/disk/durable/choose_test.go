@@ -1,0 +1,58 @@
+package durable
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/jubatus/jubatus-go/learner/cluster/member"
+)
+
+// A server continues with the free default directory that its cluster needs most, and never with one of another cluster.
+func TestChoiceOfADefaultDirectory(t *testing.T) {
+	const none member.Rank = 255
+	for name, test := range map[string]struct {
+		own, other member.Rank // the directories for the server's address, and for another one
+		inUse      bool        // the other directory
+		want       string
+	}{
+		"only another member":        {none, member.Enrolled, false, "other"},
+		"only a former member":       {none, member.Former, false, "other"},
+		"only a running member":      {none, member.Enrolled, true, ""},
+		"only another cluster":       {none, member.Foreign, false, ""},
+		"two members":                {member.Enrolled, member.Enrolled, false, "own"},
+		"two former members":         {member.Former, member.Former, false, "own"},
+		"only the other is a member": {member.Former, member.Enrolled, false, "other"},
+		"its own is foreign":         {member.Foreign, member.Former, false, "other"},
+	} {
+		folder := t.TempDir()
+		for text, rank := range map[string]member.Rank{"own": test.own, "other": test.other} {
+			if rank == none {
+				continue
+			}
+			s := openServer(t, filepath.Join(folder, text))
+			s.push(text)
+			succeed(t, os.WriteFile(filepath.Join(s.Dir, "rank"), []byte{byte(rank)}, 0o600))
+			if !test.inUse {
+				s.shutDown()
+			}
+		}
+
+		s := openServer(t, filepath.Join(folder, "own"), func(o *Options) {
+			o.Default = true
+			o.Rank = storedRank
+		})
+		if s.notes.text != test.want {
+			t.Errorf("%s: the server has the model %q, want %q", name, s.notes.text, test.want)
+		}
+	}
+}
+
+// storedRank returns the rank that a test has written into a directory.
+func storedRank(dir string) member.Rank {
+	rank, err := os.ReadFile(filepath.Join(dir, "rank"))
+	if err != nil {
+		return member.Unknown
+	}
+	return member.Rank(rank[0])
+}

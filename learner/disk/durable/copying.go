@@ -1,0 +1,102 @@
+package durable
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/jubatus/jubatus-go/internal/wait"
+	"github.com/jubatus/jubatus-go/learner/disk/copies"
+	"github.com/jubatus/jubatus-go/learner/disk/journal"
+	"github.com/jubatus/jubatus-go/rpc/service"
+)
+
+// This file sends the records of a server's updates to a holder on another machine; see package copies.
+
+// startCopying begins to send copies, if there are holders.
+func (r *journalRecorder) startCopying(ctx context.Context) {
+	if r.Holders == nil {
+		return
+	}
+	r.serverID, _ = r.Ring()
+	r.outbox = copies.NewOutbox(r.Holders, r, r.Log)
+	r.stopCopying = wait.Go(ctx, r.outbox.Run)
+}
+
+// isCopied reports whether the records of a method need a holder. All servers get the others anyway.
+func (r *journalRecorder) isCopied(method string) bool {
+	m, known := r.Service.Method(method)
+	forAllServers := known && m.Routing == service.Broadcast
+	return method != "" && !IsMix(method) && !forAllServers
+}
+
+// copyIfNeeded passes the journal's record with a number to the outbox. The caller must hold the model's lock.
+func (r *journalRecorder) copyIfNeeded(method string, number uint64, parts ...[]byte) {
+	if r.outbox != nil && r.isCopied(method) {
+		from := copies.Origin{Server: r.serverID, Run: r.runID, Epoch: r.Shared.Clears}
+		r.outbox.Add(from, number-r.runStart+1, parts...)
+	}
+}
+
+// CommitWithCopy is like Commit, and also waits for a holder. The two disks sync at the same time.
+func (r *journalRecorder) CommitWithCopy() error {
+	if r.outbox == nil {
+		return r.Commit()
+	}
+
+	last := r.outbox.Flush()
+	if err := r.Commit(); err != nil {
+		return err
+	}
+	r.outbox.Await(last)
+	return nil
+}
+
+// SingleCopy returns why updates that need a holder are answered without one, or nil.
+func (s *Store) SingleCopy() error {
+	if !s.restored.Load() || s.outbox == nil {
+		return nil
+	}
+	return s.outbox.SingleCopy()
+}
+
+// KeepTogether is called at the beginning of a call of which a holder must borrow everything or nothing.
+func (r *journalRecorder) KeepTogether() (end func()) {
+	if r.outbox == nil {
+		return func() {}
+	}
+	return r.outbox.KeepTogether()
+}
+
+// ReadUpdates implements copies.Journal.
+func (r *journalRecorder) ReadUpdates(after, last uint64, do func(number uint64, record []byte) error) error {
+	// Only committed records are in the files.
+	if err := r.journal.Commit(); err != nil {
+		return err
+	}
+	v, err := journal.Look(r.Dir)
+	if err != nil {
+		return err
+	}
+	defer v.Close()
+
+	from := r.runStart + after
+	if from < v.First() {
+		return fmt.Errorf("the journal no longer has record %d", from)
+	}
+	err = readRecordsFrom(v, from, func(inJournal uint64, content []byte, _ journal.Progress) error {
+		number := inJournal - r.runStart + 1
+		if number > last {
+			return errRecordReached
+		}
+		c, err := ReadRecord(content)
+		if err != nil || !r.isCopied(c.Method) {
+			return err
+		}
+		return do(number, content)
+	})
+	if errors.Is(err, errRecordReached) {
+		return nil
+	}
+	return err
+}

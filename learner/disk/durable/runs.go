@@ -1,0 +1,115 @@
+package durable
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/jubatus/jubatus-go/coord/records/changes"
+	"github.com/jubatus/jubatus-go/learner/disk/journal"
+)
+
+// The journal's records are kept for as long as another server's model may lack their changes. This server may have to
+// adopt that model, and then replays these changes into it.
+
+// processRun is one lifetime of the server's process. Its records have the numbers from first up to, but not including,
+// next.
+type processRun struct{ id, first, next uint64 }
+
+// recordCount returns the number of the run's records. A changes.Set numbers the records of each run from 1, so this is
+// also the number of the run's last record in such a set.
+func (r processRun) recordCount() uint64 { return r.next - r.first }
+
+// readProcessRuns returns the runs of the server's process that have records in the journal in dir. next is the number
+// that follows the journal's last record.
+func readProcessRuns(dir string, next uint64) ([]processRun, error) {
+	v, err := journal.Look(dir)
+	if err != nil {
+		return nil, err
+	}
+	defer v.Close()
+	list, err := v.Runs()
+	var runs []processRun
+	for i, r := range list {
+		end := next
+		if i+1 < len(list) {
+			end = list[i+1].First
+		}
+		runs = append(runs, processRun{r.ID, r.First, end})
+	}
+	return runs, err
+}
+
+// firstMissingRecord returns the number of the first journal record of runs that the given set of changes lacks. ok is
+// false if it lacks none.
+func firstMissingRecord(runs []processRun, has changes.Set) (first uint64, ok bool) {
+	for _, r := range runs {
+		if n := has[r.id]; n < r.recordCount() {
+			return r.first + n, true
+		}
+	}
+	return 0, false
+}
+
+// changesOf returns the set of all changes that the server has made in the given runs of its process.
+func changesOf(runs []processRun) changes.Set {
+	set := make(changes.Set, len(runs))
+	for _, r := range runs {
+		if n := r.recordCount(); n > 0 {
+			set[r.id] = n
+		}
+	}
+	return set
+}
+
+// runsUpToRecord returns the earlier runs of the server's process, followed by the present run, which it treats as
+// ending before record number next.
+func (r *journalRecorder) runsUpToRecord(next uint64) []processRun {
+	return append(slices.Clip(r.earlierRuns), processRun{r.journal.Run(), r.runStart, next})
+}
+
+// Own returns the changes that this server has made or borrowed. The caller must hold the model's lock.
+func (r *journalRecorder) Own() changes.Set {
+	return changesOf(r.runsUpToRecord(r.journal.Stats().Next)).Union(r.Borrowed())
+}
+
+// Updates returns the changes that this server has made, up to its last call that changed the model. Unlike Own, it may
+// leave out later records, which only describe MIX. The caller must hold the model's lock.
+func (r *journalRecorder) Updates() changes.Set {
+	return changesOf(r.runsUpToRecord(max(r.afterLastUpdate.Load(), r.runStart)))
+}
+
+// firstRecordToKeep returns the number of the first record that must stay in the journal.
+//
+// The result is never greater than the argument from, the first record that the oldest checkpoint needs. An earlier
+// record must stay if no MIX has shared it yet, or if a model that this server may adopt could lack it. kept is the set
+// of changes received through MIX that all checkpoints contain.
+func (r *journalRecorder) firstRecordToKeep(from uint64, kept changes.Set) (uint64, error) {
+	if r.Floor == nil {
+		return from, nil
+	}
+	// While the store is being opened, it does not know yet which records belong to which run of the process. It cannot
+	// tell which ones other models contain, so all must stay.
+	if r.journal == nil {
+		return 0, nil
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), floorTimeout)
+	defer cancel()
+	floor, err := r.Floor(ctx)
+	if err != nil {
+		return 0, err
+	}
+	r.Model.RLock()
+	defer r.Model.RUnlock()
+	if floor.Clears != r.Shared.Clears {
+		return min(from, r.epochStart), nil
+	}
+	has := floor.Changes.Intersection(r.Shared.Changes).Intersection(kept)
+	if first, ok := firstMissingRecord(r.runsUpToRecord(r.journal.Stats().Next), has); ok {
+		return min(from, max(first, r.epochStart)), nil
+	}
+	return from, nil
+}
+
+// floorTimeout is how long a checkpoint waits for Options.Floor to say which journal records may be deleted.
+const floorTimeout = 10 * time.Second

@@ -1,0 +1,80 @@
+package graph
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/engine/owning"
+	"github.com/jubatus/jubatus-go/rpc/outcome"
+)
+
+// copyToStandIn gives a node with its edges to a server on a third machine, after the second of its owners has failed.
+// The fault may be on this machine, whose servers then withdraw with the only copy. So it is an error if there are
+// such servers, and none can be reached either. Without a third machine, another server on the failed owner's may take it.
+func (g *Graph) copyToStandIn(c *engine.Call, key []byte, id uint64, owners []engine.Peer, failed engine.Peer, cause error) error {
+	holds := slices.ContainsFunc(owners, func(o engine.Peer) bool { return o.Self })
+	if !holds || owning.Recorded(g.peers) == nil {
+		return nil
+	}
+	all, err := g.peers.Owners(c.Context, key, math.MaxInt)
+	if err != nil {
+		return err
+	}
+
+	c.RLock()
+	node, _ := g.copyFirst([]uint64{id})
+	c.Unlock()
+
+	put := func(standIn engine.Peer) error {
+		ctx, cancel := context.WithTimeout(c.Context, askTimeout)
+		defer cancel()
+		_, err := g.peers.Call(ctx, standIn, "put_nodes_here", node, noNumbers, noNumbers)
+		return err
+	}
+
+	// An owner that has answered lacks the node if it has only just become its owner.
+	if !unreachable(cause) && put(failed) == nil {
+		return nil
+	}
+
+	var failure error
+	elsewhere, besideFailed := g.standIns(all, owners)
+	for _, standIn := range elsewhere {
+		err := put(standIn)
+		if !unreachable(err) {
+			return nil
+		}
+		// The cause is not wrapped, because it may say that the call had no effect.
+		failure = fmt.Errorf("%w: %s: %v", errUnconfirmed, standIn.Addr, err)
+	}
+
+	// That whole machine may be down, so one attempt is enough, and its failure is no error.
+	if len(elsewhere) == 0 && len(besideFailed) > 0 {
+		_ = put(besideFailed[0])
+	}
+	return failure
+}
+
+// standIns returns the servers on machines without an owner, and those that share the machine of another owner than this server.
+func (g *Graph) standIns(all, owners []engine.Peer) (elsewhere, besideFailed []engine.Peer) {
+	for _, server := range all {
+		machine := owning.Machine(g.peers, server)
+		i := slices.IndexFunc(owners, func(o engine.Peer) bool { return owning.Machine(g.peers, o) == machine })
+		switch {
+		case i < 0:
+			elsewhere = append(elsewhere, server)
+		case !owners[i].Self && !slices.Contains(owners, server):
+			besideFailed = append(besideFailed, server)
+		}
+	}
+	return elsewhere, besideFailed
+}
+
+// unreachable reports whether a call has ended without an answer.
+func unreachable(err error) bool {
+	return errors.Is(err, outcome.Unsent) || errors.Is(err, outcome.Unanswered)
+}

@@ -1,0 +1,8 @@
+package nearestneighbor
+
+import "github.com/jubatus/jubatus-go/learner/search/similar/unusable"
+
+// DropUnusable removes the rows whose norm is not finite from a loaded model, and describes them.
+func (n NearestNeighbor) DropUnusable() []string {
+	return unusable.Rows(n.Model.store, func(id []byte) { n.Model.Remove(id) })
+}

@@ -1,0 +1,55 @@
+package regression
+
+import (
+	"cmp"
+
+	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/engine/typed"
+	"github.com/jubatus/jubatus-go/learner/feedback/calibration"
+	"github.com/jubatus/jubatus-go/learner/feedback/prequential"
+	"github.com/jubatus/jubatus-go/learner/supervised/stacked"
+	"github.com/jubatus/jubatus-go/learner/supervised/stacked/rows"
+)
+
+// This file derives quantiles from the estimates that the evaluation gets.
+
+// remember keeps the error of an estimate.
+func (e *stackedEngine) remember(target float64, x prequential.Estimate) {
+	if e.quality != nil && !x.None {
+		e.errors.Add(calibration.Pair{Estimate: x.Value, Target: target})
+	}
+}
+
+func (e *stackedEngine) outgrown(row *rows.Row) bool {
+	return calibration.OutgrownBy(row.Batch, e.model.Examples())
+}
+
+// withRange gives a sample of the estimates their ranges, for the evaluation (shared lock).
+func (e *stackedEngine) withRange(x prequential.Estimate) prequential.Estimate {
+	if e.quality != nil && !x.None {
+		x.Range = e.errors.SampledRange(x.Value, e.now)
+	}
+	return x
+}
+
+func (e *stackedEngine) estimateQuantiles(call *engine.Call) error {
+	if e.quality == nil {
+		return prequential.ErrOff
+	}
+	levels, err := calibration.ReadLevels(call.Args)
+	if err != nil {
+		return err
+	}
+
+	return e.handlers.Ask(func(out []byte, row *rows.Row, s *stacked.Scratch) ([]byte, error) {
+		if err := cmp.Or(e.errors.Check(), e.model.Ask(row, s)); err != nil {
+			return nil, err
+		}
+		return e.errors.AppendQuantiles(out, s.Scores[0], levels), nil
+	})(call)
+}
+
+// Test implements typed.Tester.
+func (e *stackedEngine) Test(pairs []typed.Pair) typed.Coverage {
+	return e.errors.Test(pairs)
+}

@@ -1,0 +1,370 @@
+// Package waiting keeps data that have been answered until their labels or rewards arrive, so that the model
+// can learn from them then.
+package waiting
+
+import (
+	"encoding/binary"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"log/slog"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/jubatus/jubatus-go/internal/wait"
+	"github.com/jubatus/jubatus-go/learner/engine/config"
+	"github.com/jubatus/jubatus-go/rpc/outcome"
+	"github.com/jubatus/jubatus-go/rpc/wire/issuer"
+)
+
+// Member is the member of configurations that says for how many seconds predictions wait.
+const Member = "label_timeout"
+
+// DefaultTimeout applies without Member.
+const DefaultTimeout = time.Hour
+
+const maxSeconds = 366 * 24 * 3600
+
+// ReadTimeout reads Member, and returns the configuration without it.
+func ReadTimeout(cfg *config.Value) (timeout time.Duration, rest *config.Value, err error) {
+	r := config.ReadLenient(cfg, "")
+	if r.OptAny(Member) == nil {
+		return DefaultTimeout, cfg, nil
+	}
+	seconds := r.Float(Member)
+	if err = r.Err(); err == nil && !(0 < seconds && seconds <= maxSeconds) {
+		err = config.InvalidParameter(fmt.Sprint("0 < ", Member, " <= ", maxSeconds))
+	}
+	return time.Duration(seconds * float64(time.Second)), cfg.Without(Member), err
+}
+
+// ErrUnknown is the error for an id that has no entry.
+var ErrUnknown = fmt.Errorf("%w: it has its label already, it is older than %s (an hour by default), there were too many later ones, "+
+	"or the server was restarted without a state directory", outcome.NoPrediction, Member)
+
+// Engine is an engine that has a store.
+type Engine interface {
+	// Waiting returns the store, which is always the same, or nil.
+	Waiting() *Store
+}
+
+// Resumer is an Engine that must know the entries which Open has found.
+type Resumer interface {
+	// Resume is called after Open, before any call.
+	Resume()
+}
+
+// Entry is a datum and its answer, as they are encoded.
+type Entry struct {
+	Data, Answer []byte
+	At           int64 // when the answer was given, in nanoseconds since 1970 by the present wall clock
+	Settled      bool  // whether Settle was called, or the entry must not get the default label
+	Inherited    bool  // whether another store has issued its id
+}
+
+// Store keeps entries in memory or, after Open, on disk. It may be used concurrently.
+type Store struct {
+	clock   func() time.Time
+	timeout time.Duration
+	keeps   bool // whether expired entries stay until Expired returns them
+
+	arrivals arrivals
+	durability
+
+	moving sync.RWMutex // held while entries are on their way to another store, so that none is taken twice
+
+	mu        sync.Mutex
+	aligned   time.Time // when the times of the entries last agreed with the wall clock, or zero; see now
+	server    issuer.Server
+	shelf     // of the entries whose ids the store has issued
+	inherited shelf
+	copies    shelf // of a challenger: its answers to the predictions of the current model
+	lost      losses
+	late      late
+	feed      feed
+
+	mirrors mirrors
+
+	preserving atomic.Bool
+	wasCrowded atomic.Bool   // the latest result of Crowded
+	added      chan struct{} // receives a value after new entries or labels; see AwaitExpiring
+}
+
+// losses counts the entries that were removed without a label or reward.
+type losses struct {
+	expired   int
+	displaced int // before their time, for lack of room
+}
+
+func (l *losses) add(n int, overdue bool) {
+	if overdue {
+		l.expired += n
+	} else {
+		l.displaced += n
+	}
+}
+
+// New returns an empty store. Its ids begin with the name of the server, such as 10.0.0.1_9199. With keeps, the
+// store drops nothing by itself: the caller must call Expired after each Add.
+func New(server string, now func() time.Time, timeout time.Duration, keeps bool) *Store {
+	s := &Store{server: issuer.Server{Address: server}, clock: now, timeout: timeout, keeps: keeps, added: make(chan struct{}, 1)}
+	s.inherited.disk.indexed = true
+	s.copies.disk.indexed = true
+	s.late.labels.disk.indexed = true
+
+	s.feed.changed = make(chan struct{}, 1)
+	s.dirtied = make(chan struct{}, 1)
+	for _, x := range s.shelves() {
+		x.disk.dirtied = s.dirtied
+	}
+	return s
+}
+
+func (s *Store) shelves() []*shelf {
+	return []*shelf{&s.shelf, &s.inherited, &s.copies, &s.late.labels}
+}
+
+// Key is the part of an id that a store reads. The server's name does not matter, since a server may restart
+// with another address. No entry has the zero key.
+type Key [issuer.KeyLength / 2]byte
+
+func (k Key) position() int64 { return int64(binary.BigEndian.Uint64(k[:])) }
+
+// secret returns the random part of a key.
+func (k Key) secret() uint64 { return binary.BigEndian.Uint64(k[8:]) }
+
+// KeyOf returns the key of an id, which is zero if that is not valid.
+func KeyOf(id string) (k Key) {
+	if text := issuer.Key(id); len(text) == 2*len(k) {
+		if _, err := hex.Decode(k[:], []byte(text)); err == nil {
+			return k
+		}
+	}
+	return Key{}
+}
+
+// SetMember makes further ids contain the server's id in the roster, by which proxies find it at a later address.
+func (s *Store) SetMember(id string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.server.Member = id
+}
+
+// The suffixes of the directories beside that of a store's own entries.
+const (
+	inheritedSuffix = "-inherited"
+	copiesSuffix    = "-copies"
+	labelsSuffix    = "-labels"
+)
+
+// Open continues with the entries in a directory and its siblings, and keeps further ones there. It must be called after the
+// journal's replay, which may clear the store.
+func (s *Store) Open(dir string, log *slog.Logger) error {
+	defer wait.Wake(s.added)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	now := s.now().UnixNano()
+	err := errors.Join(s.disk.open(dir, log), s.inherited.disk.open(dir+inheritedSuffix, log), s.copies.disk.open(dir+copiesSuffix, log),
+		s.late.labels.disk.open(dir+labelsSuffix, log))
+	if err != nil {
+		return fmt.Errorf("read the predictions that wait for labels: %w", errors.Join(err, s.close()))
+	}
+
+	s.disk.limitTimes(now)
+	s.inherited.disk.limitTimes(now)
+	s.copies.disk.limitTimes(now)
+	s.late.labels.disk.retainLabels(now-int64(s.timeout), now)
+	for _, id := range s.late.replayed {
+		s.finish(id)
+	}
+	return nil
+}
+
+// Close writes all entries to the disk. The store then only has those in memory.
+func (s *Store) Close() error {
+	err := errors.Join(s.closeMirrors(), s.Sync())
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return errors.Join(err, s.close())
+}
+
+func (s *Store) close() error {
+	return errors.Join(s.disk.close(), s.inherited.disk.close(), s.copies.disk.close(), s.late.labels.disk.close())
+}
+
+// oldest returns the time, in nanoseconds since 1970, up to which entries are overdue.
+func (s *Store) oldest() int64 { return s.now().UnixNano() - int64(s.timeout) }
+
+// state is what has happened to an entry.
+type state byte
+
+const (
+	fresh state = iota + 1
+	settled
+	taken
+)
+
+// find is like shelf.advance for the entry with an id, on whichever shelf that is.
+func (s *Store) find(id string, oldest int64, to state) (Entry, bool) {
+	key := KeyOf(id)
+	if strings.HasPrefix(id, copyPrefix) {
+		return s.copies.advance(key, oldest, to)
+	}
+	if e, ok := s.advance(key, oldest, to); ok {
+		return e, true
+	}
+	e, ok := s.inherited.advance(key, oldest, to)
+	e.Inherited = ok
+	return e, ok
+}
+
+// Take returns the entry with an id and removes it, unless it is one that Due has returned.
+func (s *Store) Take(id string) (Entry, error) {
+	s.moving.RLock()
+	defer s.moving.RUnlock()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	oldest, to := s.oldest(), taken
+	if id != "" && s.late.learning[KeyOf(id).secret()] == id {
+		oldest, to = never, fresh // Finish removes it
+	}
+	s.drop(oldest)
+	if e, ok := s.find(id, oldest, to); ok {
+		if to == taken {
+			s.ending()
+			s.feed.end(KeyOf(id))
+		}
+		return e, nil
+	}
+	return Entry{}, ErrUnknown
+}
+
+// Peek returns the entry with an id, which must not be changed, even if it is overdue.
+func (s *Store) Peek(id string) (Entry, bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.now() // for Entry.At
+	return s.find(id, never, fresh)
+}
+
+const copyPrefix = "copy-"
+
+// CopyID returns the id under which a store finds the entry that Copy has added for another id.
+func CopyID(id string) string { return copyPrefix + issuer.Key(id) }
+
+// Copy keeps this model's answer to a prediction that another model has made with an id.
+func (s *Store) Copy(id string, e Entry) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.copies.adopt(KeyOf(id), e, s.now().UnixNano(), s.timeout)
+	s.drop(s.oldest())
+}
+
+// Settle is like Peek for an entry that is not inherited, and marks it for later calls.
+func (s *Store) Settle(key Key) (Entry, bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	defer s.ending()
+	return s.advance(key, never, settled)
+}
+
+// Stored passes the entries on disk that are not inherited to a function, the oldest first. That must not use the store.
+func (s *Store) Stored(yield func(Key, Entry)) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for key, e := range s.disk.from(0) {
+		yield(key, e)
+	}
+}
+
+// Clear removes all entries for good, unless Preserve is running.
+func (s *Store) Clear() {
+	if s.Preserving() {
+		return
+	}
+
+	s.clearMirrors() // first, so that none is taken over afterwards
+	s.mu.Lock()
+	for _, x := range s.shelves() {
+		x.clear()
+	}
+	s.feed.close()
+	s.late.seen = labelsSeen{}
+	log := s.disk.log
+	s.mu.Unlock()
+
+	if err := s.Sync(); err != nil {
+		log.Warn("cleared predictions may return after a power failure: " + err.Error())
+	}
+}
+
+// Preserve calls a function that empties the model only to replace it, so that the entries must stay.
+func (s *Store) Preserve(empty func() error) error {
+	s.preserving.Store(true)
+	defer s.preserving.Store(false)
+	return empty()
+}
+
+// Preserving reports whether Preserve is running.
+func (s *Store) Preserving() bool { return s.preserving.Load() }
+
+// Expired removes and returns all entries beyond the limits, and up to n that are too old.
+func (s *Store) Expired(n int) (expired []Entry) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	oldest := s.oldest()
+	for _, from := range [...]*shelf{&s.shelf, &s.inherited} {
+		for {
+			limit := oldest
+			if len(expired) >= n {
+				limit = never
+			}
+			e, ok := from.pop(limit)
+			if !ok {
+				break
+			}
+			s.lost.add(1, e.At <= oldest)
+			s.ending()
+			e.Inherited = from == &s.inherited
+			expired = append(expired, e)
+		}
+	}
+	return expired
+}
+
+// drop removes what is too old or too much.
+func (s *Store) drop(oldest int64) {
+	if s.keeps {
+		return
+	}
+	s.copies.drop(oldest, new(losses)) // no client has their ids
+	if s.learnsLate() {
+		oldest = never // Due returns the others
+	}
+	s.shelf.drop(oldest, &s.lost)
+	s.inherited.drop(oldest, &s.lost)
+}
+
+// Size returns the bytes that HandOver would send.
+func (s *Store) Size() int64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.size() + s.inherited.size() + s.late.labels.size()
+}
+
+// Status removes what has expired or no longer fits the disk, and reports keys of get_status.
+func (s *Store) Status(set func(key, value string)) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.disk.measure()
+	s.inherited.disk.measure()
+	s.copies.disk.measure()
+	s.late.labels.disk.measure()
+	s.drop(s.oldest())
+	set("predictions_waiting", strconv.Itoa(s.count()+s.inherited.count()))
+	set("predictions_expired", strconv.Itoa(s.lost.expired))
+	set("predictions_displaced", strconv.Itoa(s.lost.displaced))
+}

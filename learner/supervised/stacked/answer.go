@@ -1,0 +1,173 @@
+package stacked
+
+import (
+	"slices"
+
+	"github.com/jubatus/jubatus-go/learner/kernels/layers"
+	"github.com/jubatus/jubatus-go/learner/supervised/stacked/deep"
+	"github.com/jubatus/jubatus-go/learner/supervised/stacked/rows"
+	"github.com/jubatus/jubatus-go/learner/supervised/stacked/trend"
+)
+
+// Scratch has the answer to a row, and reusable memory. The zero value is ready to use.
+type Scratch struct {
+	// Scores are the log odds of a classifier's labels by their places, or the estimate of a regression.
+	Scores []float64
+	// Unknown reports whether the model has learned rows, but none of this one's columns.
+	Unknown bool
+
+	features features
+	past     pastScratch
+	opinions
+	earlier   opinions         // the opinions in the memo of a prediction whose label has come
+	outputs   [experts]float64 // a regression's answers, each in the scale of the expert's own target
+	stacked   float64          // a regression's estimate without the trend
+	consulted bool             // whether the network has answered
+	duty      duty             // of the network, for a row that is learned next
+
+	// The rest is only reusable memory.
+	values  []trend.Value
+	context deep.Context
+	pass    deep.Pass
+	p       []float64
+}
+
+// Check returns the error that Ask or Begin would.
+func (m *Model) Check(row *rows.Row) error { return m.catalog.resolve(row) }
+
+// Ask answers a row. It fails if a vector does not fit its column.
+func (m *Model) Ask(row *rows.Row, s *Scratch) error {
+	err := m.prepare(row, s, false)
+	if err == nil {
+		m.consult(s, false)
+	}
+	return err
+}
+
+// Begin is like Ask for a row that is learned next, and needs exclusive access. Unless the answer is shown, as in an
+// evaluation, it may lack the opinion of a network that rests. The model learns the same either way.
+func (m *Model) Begin(row *rows.Row, s *Scratch, shown bool) error {
+	if err := m.prepare(row, s, true); err != nil {
+		return err
+	}
+	s.duty = m.networkDuty()
+	m.consultWith(s, true, shown || s.duty != resting)
+	return nil
+}
+
+// prepare sets the features of a row, and the answers of the linear models.
+func (m *Model) prepare(row *rows.Row, s *Scratch, learns bool) error {
+	if err := m.catalog.resolve(row); err != nil {
+		return err
+	}
+
+	m.addPast(row, &s.past, learns)
+	if learns {
+		s.features.admission = m.admission(row)
+	}
+	s.features.set(m, row, learns)
+	s.Unknown = !s.features.known && m.rows() > 0
+	m.scoreLinear(s)
+	return nil
+}
+
+// consult adds the answers of the other experts, and sets the scores. all is as for blend.
+func (m *Model) consult(s *Scratch, all bool) { m.consultWith(s, all, true) }
+
+// consultWith is like consult, but may leave out the network.
+func (m *Model) consultWith(s *Scratch, all, network bool) {
+	if m.regression {
+		m.scoreTrend(s)
+	}
+
+	s.context = m.context()
+	s.consulted = network && m.handles(s) && m.network.Ready(&s.context)
+	if s.consulted {
+		s.pass.Set(&s.context, &s.features.inputs)
+	}
+	m.blend(s, all)
+}
+
+// handles reports whether the network learns the row of a scratch.
+func (m *Model) handles(s *Scratch) bool {
+	return m.network != nil && s.features.inputs.Suits()
+}
+
+// scoreLinear sets the answers of the linear models.
+func (m *Model) scoreLinear(s *Scratch) {
+	n := max(m.Labels(), m.models()-1) // a regression has no labels, and one score
+	if len(s.Scores) != n || len(s.answers[0]) != n {
+		s.Scores = slices.Grow(s.Scores[:0], n)[:n]
+		for _, k := range m.stack.members {
+			s.answers[k] = slices.Grow(s.answers[k][:0], n)[:n]
+		}
+	}
+
+	if !m.regression {
+		m.linear.Scores(&s.features.vectors[0], m.clock(), m.labels.order, s.answers[0], s.answers[averaged])
+		return
+	}
+	for model := range m.models() {
+		k := model * logarithm
+		s.outputs[k], s.outputs[k+averaged] = m.linear.Value(model, &s.features.vectors[model], m.clock())
+	}
+}
+
+// blend sets the scores. It leaves out weights of the network without a share, unless all are wanted. If
+// the network is not consulted, the linear model stands in for it.
+func (m *Model) blend(s *Scratch, all bool) {
+	if m.network != nil {
+		m.scoreNetwork(s, all)
+	}
+	if !m.regression {
+		m.stack.blend(&s.answers, s.Scores)
+		return
+	}
+
+	// The stack blends a regression's answers in one scale, that of the raw target.
+	t := &m.target
+	for _, k := range m.stack.members {
+		s.answers[k][0] = t.Raw.Score(m.value(k, s.outputs[k]))
+	}
+	m.stack.blend(&s.answers, s.Scores)
+	s.stacked = m.value(0, s.Scores[0])
+	s.Scores[0] = m.estimate(s)
+}
+
+// scoreNetwork sets the answers of the network's current and averaged weights. all is as for blend.
+func (m *Model) scoreNetwork(s *Scratch, all bool) {
+	for which := layers.Current; which <= layers.Averaged; which++ {
+		k := networked + which
+		wanted := all || m.stack.shares[k] != 0 || m.stack.shares[k+logarithm] != 0
+		if !s.consulted || !wanted {
+			copy(s.answers[k], s.answers[which])
+			s.outputs[k], s.outputs[k+logarithm] = s.outputs[which], s.outputs[which+logarithm]
+			continue
+		}
+
+		answer := m.network.Answer(&s.pass, &s.context, which)
+		if m.regression {
+			s.outputs[k], s.outputs[k+logarithm] = answer[0], answer[1]
+		} else {
+			copy(s.answers[k], answer)
+		}
+	}
+}
+
+// value converts the output of an expert to a target within the known range.
+func (m *Model) value(expert int, output float64) float64 {
+	t := &m.target
+	y := t.Raw.Value(output)
+	if expert&logarithm != 0 {
+		y = t.Unsquash(t.Log.Value(output))
+	}
+	low, high := t.Range()
+	return min(max(y, low), high)
+}
+
+// Probabilities returns the softmax of the scores, which is valid until the scratch is used again.
+func (s *Scratch) Probabilities() []float64 {
+	s.p = append(s.p[:0], s.Scores...)
+	deep.Softmax(s.p)
+	return s.p
+}

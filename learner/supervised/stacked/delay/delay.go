@@ -1,0 +1,144 @@
+// Package delay detects from a column of times that some labels arrive sooner than others, as chargebacks do. The latest
+// examples then all have the quick label, and a model would learn that a recent date means that label.
+//
+// There are two signs. One shows at once, also in a shuffled file, but only if the slow label is the most frequent one: see
+// tail. The other needs some examples of each label, and also shows that the delays have become equal: see block.
+package delay
+
+import (
+	"cmp"
+	"math"
+
+	"github.com/jubatus/jubatus-go/learner/supervised/stacked/flat"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// Row is what a detector needs to know of an example.
+type Row struct {
+	Time  float64
+	Class int  // the number of its label, or of the range of its target
+	Call  Call // after it has counted the example
+}
+
+// Verdict is what the latest examples show.
+type Verdict int
+
+// The verdicts.
+const (
+	Open    Verdict = iota // nothing new
+	Equal                  // all labels arrive equally late
+	Unequal                // some labels arrive sooner
+)
+
+// groups is the number of classes that a detector distinguishes. Further ones share a group.
+const groups = 8
+
+// Detector follows one column of times. The zero value has seen none. It has only numbers, so that it is easily stored.
+type Detector struct {
+	// These describe all examples.
+	rows     float64
+	earliest float64
+	counts   [groups]float64
+	latest   [groups]float64
+
+	tail     tail
+	frontier frontier
+	block    block
+	suspect  suspect
+
+	// slowest is how far the slowest group has last lagged behind, plus 1. It is 0 until two groups have been compared.
+	slowest float64
+}
+
+// Add follows an example, whose time must not be wild.
+func (d *Detector) Add(row Row) Verdict {
+	group := row.Class % groups
+	d.block.add(group, row.Time, d.frontier.lag(row))
+	d.count(group, row.Time)
+
+	verdict := d.judgeBlock(group)
+	if row.Call.left > 0 { // the rest of a shuffled call may fill the tail
+		return verdict
+	}
+	return cmp.Or(d.judgeTail(), verdict)
+}
+
+func (d *Detector) count(group int, time float64) {
+	if d.rows == 0 || time < d.earliest {
+		d.earliest = time
+	}
+	if d.counts[group] == 0 || time > d.latest[group] {
+		d.latest[group] = time
+	}
+	d.rows++
+	d.counts[group]++
+	d.followTail(group, time)
+}
+
+// Overrules reports whether no label arrives late enough to explain the gap in another column. That is then something like the
+// date of a sign-up, and what it tells about the labels is true.
+func (d *Detector) Overrules(other *Detector) bool {
+	return d.slowest > 0 && d.span() > 0 && d.slowest < other.suspect.gap/2
+}
+
+// span returns the time from the earliest example to the latest one.
+func (d *Detector) span() (span float64) {
+	for group, n := range d.counts {
+		if n > 0 {
+			span = max(span, d.latest[group]-d.earliest)
+		}
+	}
+	return span
+}
+
+// frontier is the latest time of the examples before the present call. Its order within a call means nothing. It is only that of
+// this block and the last one, so a wrong clock does no lasting harm.
+type frontier struct {
+	blocks     [2]float64 // the latest times of this block and of the last one
+	beforeCall float64
+	call       float64 // the number of the present one; 0 before the first example
+}
+
+// lag returns how far an example is behind the frontier.
+func (f *frontier) lag(row Row) float64 {
+	if f.call == 0 {
+		f.blocks = [2]float64{row.Time, row.Time}
+	}
+
+	if row.Call.number != f.call {
+		f.beforeCall, f.call = max(f.blocks[0], f.blocks[1]), row.Call.number
+	}
+	f.blocks[0] = max(f.blocks[0], row.Time)
+	return max(f.beforeCall-row.Time, 0)
+}
+
+// endBlock forgets the times before the block that ends.
+func (f *frontier) endBlock() { f.blocks = [2]float64{-longAgo, f.blocks[0]} }
+
+// longAgo precedes all times.
+const longAgo = 1e20
+
+func (d *Detector) numbers() []*float64 {
+	t, f, s := &d.tail, &d.frontier, &d.suspect
+	all := []*float64{
+		&d.rows, &d.earliest, &d.slowest, &d.block.rows,
+		&t.major, &t.rows, &t.since, &t.first, &t.last, &t.pause, &t.verdicts,
+		&f.blocks[0], &f.blocks[1], &f.beforeCall, &f.call,
+		&s.gap, &s.quickTime, &s.advances, &s.quickBefore, &s.strikes,
+	}
+	for group := range groups {
+		g := &d.block.groups[group]
+		all = append(all, &d.counts[group], &d.latest[group], &g.rows, &g.time, &g.lag, &g.squares, &g.before, &g.expected)
+	}
+	return all
+}
+
+// Append appends the detector as an array of numbers.
+func (d *Detector) Append(b []byte) []byte { return flat.AppendFields(b, d.numbers()) }
+
+// Read reads what Append wrote.
+func Read(from *mpack.Decoder) (d Detector) {
+	flat.ReadFields(from, d.numbers(), math.MaxFloat64)
+	flat.Require(from, 0 <= d.tail.major && d.tail.major < groups)
+	return d
+}

@@ -1,0 +1,164 @@
+package stacked
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
+	"github.com/jubatus/jubatus-go/learner/supervised/stacked/rows"
+)
+
+// Reasons are the parts of an answer by the places of the labels. A regression has one list, whose parts add
+// up to the distance of the estimate from the mean target.
+type Reasons [][]evaluation.Feature
+
+// Explain answers a row like Ask, and returns the parts of the answer: those of the linear models' features,
+// those of each column as KEY@trend and KEY@network, and the rest of the network's as "network".
+func (m *Model) Explain(row *rows.Row, s *Scratch) (Reasons, error) {
+	if err := m.Ask(row, s); err != nil {
+		return nil, err
+	}
+	all := make(Reasons, len(s.Scores))
+	m.explainLinear(s, all)
+	if m.trend.Ready() {
+		all[0] = m.explainTrend(s, all[0])
+	}
+	if s.consulted && m.stack.networkShare() != 0 {
+		m.explainNetwork(s, all)
+	}
+	return all, nil
+}
+
+// explainNetwork adds the parts of the network. That of a column is by how much the scores change without its inputs.
+func (m *Model) explainNetwork(s *Scratch, all Reasons) {
+	whole, f := slices.Clone(s.Scores), &s.features
+	var sources []*rows.Key // the column of each input
+	for _, n := range f.numbers {
+		if !n.column.counting {
+			sources = append(sources, n.Key)
+		}
+	}
+	sources = append(sources, f.origins...)
+
+	for i, key := range sources {
+		if slices.Index(sources, key) < i { // the column has been explained
+			continue
+		}
+		for j := i; j < len(sources); j++ {
+			if sources[j] == key {
+				s.pass.Mute(&f.inputs, j)
+			}
+		}
+		m.blend(s, false)
+
+		mean := 0.0 // only differences between labels matter
+		for place := 0; place < len(whole) && !m.regression; place++ {
+			mean += (whole[place] - s.Scores[place]) / float64(len(whole))
+		}
+		for place := range all {
+			all[place] = append(all[place], evaluation.Feature{Key: key.Name + "@network", Value: whole[place] - s.Scores[place] - mean})
+		}
+		s.pass.Set(&s.context, &f.inputs)
+	}
+	copy(s.Scores, whole)
+
+	// The last part makes all of them add up to the score.
+	for place, rest := range whole {
+		for _, part := range all[place] {
+			rest -= part.Value
+		}
+		all[place] = append(all[place], evaluation.Feature{Key: "network", Value: rest - m.target.Raw.Mean})
+	}
+}
+
+// explainLinear adds the parts of the features.
+func (m *Model) explainLinear(s *Scratch, all Reasons) {
+	// places has the place plus 1 for the number of each label, and otherwise 0. A regression's weights have the number 1.
+	places := make([]int, max(len(m.labels.names), 2))
+	for place, label := range m.labels.order {
+		places[label] = place + 1
+	}
+	if m.regression {
+		places[1] = 1
+	}
+
+	words := s.features.sequenceWords()
+	for model := range m.models() {
+		var shares [2]float64 // the factors of the current and the averaged weights in the answer
+		for which := range shares {
+			k := model*logarithm + which
+			shares[which] = m.stack.shares[k]
+			if !s.consulted { // the linear model has stood in for the network
+				shares[which] += m.stack.shares[k+networked]
+			}
+			if m.regression && s.outputs[k] != 0 { // the features divide what the expert adds to its answer without any
+				shares[which] *= 2 * (m.value(k, s.outputs[k]) - m.value(k, 0)) / s.outputs[k]
+			}
+		}
+
+		v := &s.features.vectors[model]
+		for i, id := range v.IDs {
+			if id == 0 {
+				continue
+			}
+			name := cmp.Or(words[id], string(m.linear.Index().Name(id)))
+			m.linear.Weights(model, id, m.clock(), func(label int, current, averaged float64) {
+				if label < len(places) && places[label] > 0 {
+					list := &all[places[label]-1]
+					*list = append(*list, evaluation.Feature{Key: name, Value: float64(v.Values[i]) * (shares[0]*current + shares[1]*averaged)})
+				}
+			})
+		}
+	}
+}
+
+// explainTrend scales the parts of the linear models to the stack's share, and adds those of the trend. The
+// part "trend" is the distance of the recent targets from the mean, less what would make the estimate implausible.
+func (m *Model) explainTrend(s *Scratch, parts []evaluation.Feature) []evaluation.Feature {
+	share := m.trend.share()
+	for i := range parts {
+		parts[i].Value *= 1 - share
+	}
+
+	rest := s.Scores[0] - (1-share)*s.stacked - share*m.target.Raw.Mean
+	for i := range s.features.numbers {
+		n := &s.features.numbers[i]
+		slope, mean := m.trend.Line(n.shape.Hash)
+		within, beyond := slope*(n.known-mean), slope*n.beyond
+		part := share*(within+beyond) + (1-share)*m.trend.reach()*beyond
+		parts = append(parts, evaluation.Feature{Key: n.Key.Name + "@trend", Value: part})
+		rest -= part
+	}
+	return append(parts, evaluation.Feature{Key: "trend", Value: rest})
+}
+
+// reasonOf returns the name under which a part is shown. All parts of a number that describes the past of an id are one reason.
+func reasonOf(name string) string {
+	if isPast(name) {
+		return name[:strings.LastIndexByte(name, '@')]
+	}
+	return name
+}
+
+// Of returns the largest parts for the label at a place, less those for another one. Either may be -1.
+func (r Reasons) Of(place, less int) []evaluation.Feature {
+	sums := map[string]float64{}
+	for n, at := range [...]int{place, less} {
+		for i := 0; at >= 0 && i < len(r[at]); i++ {
+			sums[reasonOf(r[at][i].Key)] += float64(1-2*n) * r[at][i].Value
+		}
+	}
+
+	var list []evaluation.Feature
+	for key, value := range sums {
+		if value != 0 {
+			list = append(list, evaluation.Feature{Key: key, Value: value})
+		}
+	}
+	slices.SortFunc(list, func(a, b evaluation.Feature) int {
+		return cmp.Or(cmp.Compare(math.Abs(b.Value), math.Abs(a.Value)), cmp.Compare(a.Key, b.Key))
+	})
+	return list[:min(len(list), evaluation.MaxFeatures)]
+}

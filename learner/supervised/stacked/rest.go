@@ -1,0 +1,42 @@
+package stacked
+
+import "github.com/jubatus/jubatus-go/learner/kernels/layers"
+
+// The network takes most of the time for a row, even where the linear model knows all that there is to learn. So a network
+// that has had its chance, and has little share in the answers, learns only a sample of the rows. The stack learns from the
+// same sample, so the network gets all rows again once it earns a share. Queries always consult it.
+const (
+	restingRows   = 20_000 // before which the network never rests
+	restingShare  = 0.25   // of the stack, below which it does
+	restingSample = 8      // it then learns one of this many rows
+)
+
+// duty is what the network does with a row that is learned.
+type duty uint8
+
+const (
+	working duty = iota // it learns all rows
+	sampled             // it rests, but learns this row
+	resting             // it skips this row
+)
+
+// networkDuty returns that for the next row. The network works while the data may have changed.
+func (m *Model) networkDuty() duty {
+	settled := m.rows() > restingRows && m.surprise.calm()
+	switch {
+	case m.network == nil || !settled || m.stack.networkShare() >= restingShare:
+		return working
+	case layers.Scramble(uint64(m.rows()))%restingSample == 0:
+		return sampled
+	}
+	return resting
+}
+
+// dismissNetwork takes the opinion of a resting network out of an answer that was shown. The model then learns the same
+// as in a replay, which shows no answer.
+func (m *Model) dismissNetwork(s *Scratch) {
+	if s.duty == resting && s.consulted {
+		s.consulted = false
+		m.blend(s, true)
+	}
+}

@@ -1,0 +1,88 @@
+package stacked
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"github.com/jubatus/jubatus-go/learner/kernels/layers"
+	"github.com/jubatus/jubatus-go/learner/supervised/stacked/deep"
+)
+
+// A node has kept none of the rows that its model has learned before a load, or on other nodes. A classifier then rehearses
+// synthetic rows with the labels that it gives them itself (pseudo-rehearsal; Robins 1995).
+
+// restockRows is the number of rows that stand for all that a model has learned.
+const restockRows = 512
+
+// restock adds synthetic rows to the reservoir and the network, if these lack much of what a classifier has learned.
+func (m *Model) restock(seed uint64) {
+	complete := float64(m.reservoir.offered) >= min(m.rows(), reservoirRows)
+	if complete || m.refitted > refitBudget {
+		return
+	}
+	lacking, total := m.lackingRows()
+	if total < min(m.rows(), restockRows)/4 {
+		return
+	}
+
+	const candidates = 2 * restockRows
+	m.refitted += candidates
+	s := &m.rehearsal.scratch
+	for i, x := range m.labelSynthetic(m.synthesize(candidates, seed)) {
+		if lacking[x.Label] < 0.5 {
+			continue
+		}
+		lacking[x.Label]--
+		m.reservoir.offer(x.datum, x.Truth, layers.Scramble(uint64(i)))
+		if m.reread(x.datum, nil) && m.handles(s) {
+			m.network.Remember(&s.features.inputs, x.Truth)
+		}
+	}
+}
+
+// lackingRows returns how many rows the reservoir lacks for each label to have its share of restockRows, and their sum.
+func (m *Model) lackingRows() (byLabel []float64, total float64) {
+	byLabel = make([]float64, len(m.labels.names))
+	for _, label := range m.labels.order {
+		byLabel[label] = m.examplesOf(label) * min(restockRows/m.rows(), 1)
+	}
+	for _, x := range m.reservoir.rows {
+		byLabel[x.Label]--
+	}
+
+	for _, n := range byLabel {
+		total += max(n, 0)
+	}
+	return byLabel, total
+}
+
+// labelSynthetic returns some data with their most probable labels, the most useful first. Doubtful ones would teach
+// wrong labels, and obvious ones would not show where a label ends.
+func (m *Model) labelSynthetic(data [][]byte) []keptRow {
+	const ideal = 0.7 // probability
+	type answered struct {
+		keptRow
+		distance float64 // from the ideal
+	}
+
+	var all []answered
+	s := &m.rehearsal.scratch
+	for _, datum := range data {
+		if !m.reread(datum, nil) {
+			continue
+		}
+		m.consult(s, false)
+		p := s.Probabilities()
+		best := max(slices.Index(p, slices.Max(p)), 0) // extreme weights in a file could yield NaN
+		truth := deep.Truth{Label: m.labels.order[best], Weight: 1}
+		all = append(all, answered{keptRow{datum, truth}, math.Abs(p[best] - ideal)})
+	}
+	slices.SortStableFunc(all, func(a, b answered) int { return cmp.Compare(a.distance, b.distance) })
+
+	labelled := make([]keptRow, len(all))
+	for i, x := range all {
+		labelled[i] = x.keptRow
+	}
+	return labelled
+}
