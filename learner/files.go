@@ -13,7 +13,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/records/changes"
 	"github.com/jubatus/jubatus-go/coord/records/versions"
-	"github.com/jubatus/jubatus-go/internal/wait/waitlock"
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/cluster/member"
 	"github.com/jubatus/jubatus-go/learner/disk/modelfile"
 	"github.com/jubatus/jubatus-go/learner/disk/packed"
@@ -34,7 +34,7 @@ type modelFiles struct {
 	opts *Options
 
 	// loadLock allows one load at a time, so that at most two models are in memory.
-	loadLock      waitlock.Mutex
+	loadLock      wait.Mutex
 	saved, loaded atomic.Pointer[saveOrLoadRecord]
 }
 

@@ -7,8 +7,8 @@ import (
 	"github.com/jubatus/jubatus-go/learner/cluster/mirroring"
 	"github.com/jubatus/jubatus-go/learner/disk/durable"
 	"github.com/jubatus/jubatus-go/rpc"
+	"github.com/jubatus/jubatus-go/rpc/wire"
 	"github.com/jubatus/jubatus-go/rpc/wire/attemptid"
-	"github.com/jubatus/jubatus-go/rpc/wire/issuer"
 )
 
 // This file connects a node with its latelabel.Service.
@@ -51,7 +51,7 @@ func (n *Node) setUpLateLabelService() {
 		// this node, if it is stopping too, either refuses the predictions or passes them on in turn.
 		n.server.HandleUnbounded(latelabel.MethodInherit, n.callTracker.countAsUpdate(n.lateLabels.HandleInherit))
 		n.server.HandleUnbounded(mirroring.Method, n.lateLabels.HandleMirror)
-		n.server.HandleUnbounded(issuer.MethodHandOver, n.lateLabels.HandleHandOver)
+		n.server.HandleUnbounded(wire.MethodHandOver, n.lateLabels.HandleHandOver)
 	}
 }
 

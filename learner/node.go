@@ -13,7 +13,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord/records/changes"
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/daemon"
-	"github.com/jubatus/jubatus-go/internal/wait/waitlock"
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/cluster/consumers"
 	"github.com/jubatus/jubatus-go/learner/cluster/latelabel"
 	"github.com/jubatus/jubatus-go/learner/cluster/unshared"
@@ -100,10 +100,10 @@ type Node struct {
 
 	// compareLock is held while the node compares its data with those of other owners, so that only one comparison
 	// runs.
-	compareLock waitlock.Mutex
+	compareLock wait.Mutex
 
 	// stampCheckLock is held while the node checks the engine's timestamps for times in the future, and corrects them.
-	stampCheckLock waitlock.Mutex
+	stampCheckLock wait.Mutex
 
 	// lastReport is the engine's latest status and quality, which get_status returns if it cannot lock the model in
 	// time.

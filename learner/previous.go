@@ -13,7 +13,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord/records/versions"
 	"github.com/jubatus/jubatus-go/internal/files"
-	"github.com/jubatus/jubatus-go/internal/wait/waitlock"
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/cluster/mix"
 	"github.com/jubatus/jubatus-go/learner/disk/checkpoint"
 	"github.com/jubatus/jubatus-go/learner/disk/durable"
@@ -50,7 +50,7 @@ type previousModels struct {
 	last atomic.Pointer[setAsideModel]
 
 	// convertLock is held while a previous model is converted to a file.
-	convertLock waitlock.Mutex
+	convertLock wait.Mutex
 }
 
 // convertingDir is the subdirectory of a state directory in which a replaced model is converted to a model file.

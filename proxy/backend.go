@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/internal/clock/monotonic"
+	"github.com/jubatus/jubatus-go/internal/clock"
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/rpc"
 )
@@ -112,7 +112,7 @@ func (b *backend) healthForRouting() serverCondition {
 
 	c := serverCondition(b.condition.Load())
 	if c != healthy {
-		b.lastNeeded.Store(monotonic.Now())
+		b.lastNeeded.Store(clock.MonotonicNow())
 	}
 	return c
 }
@@ -132,7 +132,7 @@ func (b *backend) isReadOnly() bool {
 	if until == 0 {
 		return false
 	}
-	if monotonic.Now() < until {
+	if clock.MonotonicNow() < until {
 		return true
 	}
 
@@ -243,7 +243,7 @@ func (s *backendSet) recordFailure(b *backend, err error) {
 		b.consecutiveTimeouts++
 		b.noProbeBefore = time.Now().Add(probePauseAfterTimeouts(b.consecutiveTimeouts))
 	}
-	b.lastNeeded.Store(monotonic.Now())
+	b.lastNeeded.Store(clock.MonotonicNow())
 	s.markUnhealthy(b, now)
 	s.startProbes(b)
 }
@@ -282,7 +282,7 @@ func (s *backendSet) probeServerIfUnresponsive(b *backend, now time.Duration) {
 	if c := conditionAfterSilence(old, probe, limit); c != old {
 		s.markUnhealthy(b, c)
 	}
-	b.lastNeeded.Store(monotonic.Now())
+	b.lastNeeded.Store(clock.MonotonicNow())
 	b.needsProbe = true
 	s.startProbes(b)
 }
@@ -292,7 +292,7 @@ func (s *backendSet) probeServerIfUnresponsive(b *backend, now time.Duration) {
 func (s *backendSet) probeSoon(b *backend) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.lastNeeded.Store(monotonic.Now())
+	b.lastNeeded.Store(clock.MonotonicNow())
 	b.needsProbe = true
 	s.startProbes(b)
 }
@@ -307,7 +307,7 @@ func (s *backendSet) recordAttemptResult(c *call, a *attempt, err error) {
 		return
 	}
 	if err != nil && isJournalError(err) {
-		b.readOnlyUntil.Store(monotonic.Nanos(time.Now().Add(readOnlyDuration)))
+		b.readOnlyUntil.Store(clock.Monotonic(time.Now().Add(readOnlyDuration)))
 	}
 	if err == nil && serverCondition(b.condition.Load()) != healthy {
 		s.markServerHealthy(b, true)
@@ -370,7 +370,7 @@ func (s *backendSet) timeUntilNextProbe(b *backend) (wait time.Duration, over bo
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	c := serverCondition(b.condition.Load())
-	if c != healthy && time.Duration(monotonic.Now()-b.lastNeeded.Load()) > unneededProbeDuration {
+	if c != healthy && time.Duration(clock.MonotonicNow()-b.lastNeeded.Load()) > unneededProbeDuration {
 		b.condition.Store(uint32(healthy))
 		b.needsProbe, c = false, healthy
 	}

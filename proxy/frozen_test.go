@@ -13,7 +13,7 @@ import (
 	"github.com/jubatus/jubatus-go/integration/testkit/nettest"
 	"github.com/jubatus/jubatus-go/integration/testkit/poll"
 	"github.com/jubatus/jubatus-go/rpc"
-	"github.com/jubatus/jubatus-go/rpc/wire/standing"
+	"github.com/jubatus/jubatus-go/rpc/wire"
 )
 
 // classifyFor calls classify on several connections for some time. It returns how long the
@@ -261,7 +261,7 @@ func TestCostlyQuery(t *testing.T) {
 				}
 
 				if !test.simple {
-					if _, err := c.CallArgs(t.Context(), standing.Method); err != nil {
+					if _, err := c.CallArgs(t.Context(), wire.MethodReadiness); err != nil {
 						t.Fatal(err)
 					}
 				}

@@ -8,11 +8,11 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/records/manifest"
 	"github.com/jubatus/jubatus-go/rpc/outcome"
-	"github.com/jubatus/jubatus-go/rpc/wire/issuer"
+	"github.com/jubatus/jubatus-go/rpc/wire"
 )
 
 // issuedKey has the length of the keys that servers make.
-var issuedKey = strings.Repeat("0", issuer.KeyLength)
+var issuedKey = strings.Repeat("0", wire.PredictionKeyLength)
 
 // An id leads only to an active server that has issued it. Its datum counts as gone only if the roster says that the issuer has left.
 func TestFindIssuer(t *testing.T) {
@@ -45,7 +45,7 @@ func TestFindIssuer(t *testing.T) {
 		"an unknown address":             {roster: legacy, port: 4, away: true},
 		"it is away, like the roster":    {port: 3, member: "C", away: true},
 	} {
-		id := issuer.Server{Address: at(test.port).String(), Member: test.member}.ID(issuedKey)
+		id := wire.Issuer{Address: at(test.port).String(), Member: test.member}.ID(issuedKey)
 		got, err := findServerByPredictionID("c", actives, test.roster, []byte(id))
 		if got != test.want || (err == nil) != (test.want != nil) {
 			t.Errorf("%s: got %v, %v", name, got, err)
@@ -143,7 +143,7 @@ func hasKind(err error, kind *outcome.Kind) bool {
 
 // label labels a prediction of server 0.
 func (x *testRing) label(key string) error {
-	id := issuer.Server{Address: x.servers[0].id.String(), Member: x.member(0)}.ID(key)
+	id := wire.Issuer{Address: x.servers[0].id.String(), Member: x.member(0)}.ID(key)
 	_, err := x.client.CallArgs(x.Context(), "label", "c", id, "spam")
 	return err
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/clock/monotonic"
+	"github.com/jubatus/jubatus-go/internal/clock"
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/wire/workload"
@@ -138,4 +138,4 @@ func (b *backend) canBeLearningServer(class workload.Class, now time.Duration) b
 
 // isLearning reports whether the server has just reported that its processor is working on updates. That distinguishes a
 // long call from a hung disk.
-func (b *backend) isLearning() bool { return monotonic.Now() < b.learningUntil.Load() }
+func (b *backend) isLearning() bool { return clock.MonotonicNow() < b.learningUntil.Load() }

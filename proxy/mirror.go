@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/clock/monotonic"
+	"github.com/jubatus/jubatus-go/internal/clock"
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/outcome"
@@ -111,7 +111,7 @@ const mirrorStallTimeout = time.Second
 func (m *trafficMirror) isStalled(now time.Time) bool {
 	since := m.unansweredSince.Load()
 	waiting := since != 0 && m.pendingCopies.Load() > 0
-	overdue := monotonic.Nanos(now)-since > int64(mirrorStallTimeout)
+	overdue := clock.Monotonic(now)-since > int64(mirrorStallTimeout)
 	return m.isBacklogged() || waiting && overdue
 }
 
@@ -123,7 +123,7 @@ func (m *trafficMirror) enqueue(c *mirroredCallCopy) {
 	now := time.Now()
 	c.mirror = m
 	c.deadline = now.Add(m.comparison.p.opt.InterconnectTimeout)
-	m.unansweredSince.CompareAndSwap(0, monotonic.Nanos(now))
+	m.unansweredSince.CompareAndSwap(0, clock.Monotonic(now))
 	m.pendingCopies.Add(1)
 	size := c.size()
 	if before := m.pendingBytes.Add(size) - size; c.params != nil && (before == 0 || before+size <= m.maxBytes) {

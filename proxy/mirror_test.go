@@ -13,7 +13,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord/records/wanted"
 	"github.com/jubatus/jubatus-go/rpc/outcome"
 	"github.com/jubatus/jubatus-go/rpc/service"
-	"github.com/jubatus/jubatus-go/rpc/wire/issuer"
+	"github.com/jubatus/jubatus-go/rpc/wire"
 	"github.com/jubatus/jubatus-go/rpc/wire/trial"
 )
 
@@ -132,7 +132,7 @@ func TestLabelDuringATrial(t *testing.T) {
 				x.publish(x.first.Forget(x.member(1-i)).Forget(x.member(2)), i)
 			}
 
-			id := issuer.Server{Address: x.servers[test.issuer].id.String(), Member: x.member(test.issuer)}.ID(issuedKey)
+			id := wire.Issuer{Address: x.servers[test.issuer].id.String(), Member: x.member(test.issuer)}.ID(issuedKey)
 			_, err := x.client.CallArgs(x.Context(), "label", "c", id, "spam")
 			if !hasKind(err, test.want) {
 				x.Errorf("got %v, want %v", err, test.want)
@@ -161,7 +161,7 @@ func TestLabelIsCopiedAsTraining(t *testing.T) {
 			return []byte{0xc3}, nil
 		})
 
-		id := issuer.Server{Address: x.servers[1].id.String()}.ID(issuedKey)
+		id := wire.Issuer{Address: x.servers[1].id.String()}.ID(issuedKey)
 		if got, err := x.client.CallArgs(x.Context(), "label", "c", id, "spam"); string(got) != "\xc3" {
 			x.Errorf("the label returns % x, %v", got, err)
 		}

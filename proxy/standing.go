@@ -8,7 +8,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/wait"
-	"github.com/jubatus/jubatus-go/rpc/wire/standing"
+	"github.com/jubatus/jubatus-go/rpc/wire"
 )
 
 const (
@@ -37,19 +37,19 @@ func (p *Proxy) registerPingMethod() {
 		p.goroutines.Go(func() { q.run(p.ctx) })
 	}
 
-	p.server.HandleProbe(standing.Method, func(ctx context.Context) uint64 {
-		level := standing.Good
+	p.server.HandleProbe(wire.MethodReadiness, func(ctx context.Context) uint64 {
+		level := wire.Ready
 		if p.checkReady() != nil || p.hasFaultyLocalServer() {
-			level = standing.Unready
+			level = wire.Unready
 		}
 		if p.isMachinePartitioned() {
-			level = standing.Isolated
+			level = wire.Isolated
 		}
 		if q != nil {
 			level = max(level, q.awaitReadiness(ctx))
 		}
-		if level == standing.Isolated && p.backends.countOtherUnhealthyHosts(p.opt.Addr) > 1 {
-			level = standing.Alone
+		if level == wire.Isolated && p.backends.countOtherUnhealthyHosts(p.opt.Addr) > 1 {
+			level = wire.Alone
 		}
 		return uint64(level)
 	})
@@ -120,7 +120,7 @@ func (q *quorumChecker) probeQuorum(ctx context.Context) {
 // awaitReadiness returns whether the proxy is ready, unready or isolated, judged by recent reads from the coordination
 // service, and requests another read. It waits for that read, for at most pingQuorumWait, only if there is no recent
 // result.
-func (q *quorumChecker) awaitReadiness(ctx context.Context) standing.Level {
+func (q *quorumChecker) awaitReadiness(ctx context.Context) wire.Readiness {
 	q.mu.Lock()
 	if q.pingedAt.IsZero() {
 		q.pingedAt = time.Now()
@@ -132,9 +132,9 @@ func (q *quorumChecker) awaitReadiness(ctx context.Context) standing.Level {
 
 	wait.Wake(q.wake)
 	if justFailed || !q.coordinator.Session().Valid {
-		return standing.Isolated
+		return wire.Isolated
 	}
-	if level := q.currentReadiness(); level != standing.Isolated {
+	if level := q.currentReadiness(); level != wire.Isolated {
 		return level
 	}
 
@@ -144,14 +144,14 @@ func (q *quorumChecker) awaitReadiness(ctx context.Context) standing.Level {
 	return q.currentReadiness()
 }
 
-func (q *quorumChecker) currentReadiness() standing.Level {
+func (q *quorumChecker) currentReadiness() wire.Readiness {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	switch {
 	case time.Since(q.confirmedAt) >= minQuorumReadInterval+slowQuorumReadThreshold:
-		return standing.Isolated
+		return wire.Isolated
 	case time.Since(q.lastBadReadAt) < catchUpTime:
-		return standing.Unready
+		return wire.Unready
 	}
-	return standing.Good
+	return wire.Ready
 }

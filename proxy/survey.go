@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/clock/monotonic"
+	"github.com/jubatus/jubatus-go/internal/clock"
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -118,7 +118,7 @@ func (c *cluster) pollServerLoad() {
 		sample.learning += learning
 		sample.querying += meanLoad(report.Querying-before.Querying, elapsed)
 		if report.ProcessorTime && learning > workingLoad {
-			server.learningUntil.Store(monotonic.Nanos(now.Add(workingLifetime)))
+			server.learningUntil.Store(clock.Monotonic(now.Add(workingLifetime)))
 		}
 	}
 

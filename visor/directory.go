@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/files/retention"
+	"github.com/jubatus/jubatus-go/internal/files"
 	"github.com/jubatus/jubatus-go/internal/statedir"
 	"github.com/jubatus/jubatus-go/learner/disk/saves"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -71,7 +71,7 @@ func (a *Agent) releaseStateDirectory(c *child) {
 // the same address.
 func (a *Agent) keepDirectoryAsBackup(c *child) {
 	dir := c.Directory.Dir
-	kept := strings.TrimSuffix(dir, assignedDirSuffix) + retention.Suffix
+	kept := strings.TrimSuffix(dir, assignedDirSuffix) + files.PreviousSuffix
 	err := os.Rename(dir, kept)
 	if errors.Is(err, fs.ErrNotExist) {
 		// The server has never created its directory, so there is nothing to keep.
@@ -81,10 +81,10 @@ func (a *Agent) keepDirectoryAsBackup(c *child) {
 		a.Log.Warn(fmt.Sprintf("the model of %s stays in %s until you delete it: %v", c.logName(), dir, err))
 		return
 	}
-	a.Log.Warn(fmt.Sprintf("the model of %s stays in %s %s", c.logName(), kept, retention.Rule))
+	a.Log.Warn(fmt.Sprintf("the model of %s stays in %s %s", c.logName(), kept, files.PruneRule))
 
-	copies := retention.Copies(filepath.Join(filepath.Dir(dir), c.id()+"_"), retention.Suffix)
-	a.deleteInBackground(func() error { return retention.Prune(retention.EndingWith(copies, kept), retention.DirSize) })
+	copies := files.Copies(filepath.Join(filepath.Dir(dir), c.id()+"_"), files.PreviousSuffix)
+	a.deleteInBackground(func() error { return files.Prune(files.EndingWith(copies, kept), files.DirSize) })
 }
 
 // deleteInBackground calls remove in the background, because deleting files could block the agent's loop for long.

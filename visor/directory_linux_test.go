@@ -11,7 +11,6 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/internal/files"
-	"github.com/jubatus/jubatus-go/internal/files/retention"
 	"github.com/jubatus/jubatus-go/internal/statedir"
 )
 
@@ -85,7 +84,7 @@ func TestRebootsLeaveFewDirectories(t *testing.T) {
 
 	var left []int64
 	for _, dir := range files.Glob(filepath.Dir(released), "*") {
-		left = append(left, retention.DirSize(dir))
+		left = append(left, files.DirSize(dir))
 	}
 	if want := []int64{5, 102, 3, 4}; !slices.Equal(left, want) {
 		t.Errorf("the directories have %v bytes, want %v", left, want)

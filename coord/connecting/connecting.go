@@ -8,7 +8,6 @@ import (
 	"sync/atomic"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/coord/snapshot"
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
@@ -100,12 +99,12 @@ func (c *Coordinator) List(ctx context.Context, path string, known func(string) 
 	return c.client.List(ctx, path, known)
 }
 
-// ReadTrees implements snapshot.Reader.
+// ReadTrees implements coord.TreeReader.
 func (c *Coordinator) ReadTrees(ctx context.Context, withData, namesOnly []string) (map[string]coord.Node, error) {
 	if err := c.await(ctx); err != nil {
 		return nil, err
 	}
-	return snapshot.ReadTrees(ctx, c.client, withData, namesOnly)
+	return coord.ReadTrees(ctx, c.client, withData, namesOnly)
 }
 
 // CheckSession implements coord.Coordinator.

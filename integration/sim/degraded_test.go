@@ -13,7 +13,7 @@ import (
 	"github.com/jubatus/jubatus-go/integration/testkit/coordtest"
 	"github.com/jubatus/jubatus-go/integration/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/integration/testkit/nettest"
-	"github.com/jubatus/jubatus-go/rpc/wire/standing"
+	"github.com/jubatus/jubatus-go/rpc/wire"
 )
 
 // In these scenarios, each host has a gateway that shares its faults. No machine is cut off from the coordination
@@ -360,8 +360,8 @@ func TestAWithdrawnServerAnswersItsOwnGateway(t *testing.T) {
 		s.wantWithdrawn("c")
 
 		s.wantService([]string{"c"})
-		level, err := s.at(s.gateways["c"]).get(standing.Method)
-		if err != nil || level != int64(standing.Unready) {
+		level, err := s.at(s.gateways["c"]).get(wire.MethodReadiness)
+		if err != nil || level != int64(wire.Unready) {
 			s.t.Errorf("the gateway's standing is %v, %v", level, err)
 		}
 		s.compare()

@@ -14,7 +14,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/integration/testkit/coordtest"
 	"github.com/jubatus/jubatus-go/integration/testkit/nettest"
-	"github.com/jubatus/jubatus-go/rpc/wire/issuer"
+	"github.com/jubatus/jubatus-go/rpc/wire"
 )
 
 // In these scenarios, predictions wait for their labels on the host a, which fails.
@@ -221,7 +221,7 @@ func TestLabelsSurviveTheirMachine(t *testing.T) {
 			c.loseIssuer()
 		}, 5, 5},
 		"it is lost after a handover": {func(c campaign, _ []string) {
-			c.must(c.issuer.addr(), issuer.MethodHandOver, name)
+			c.must(c.issuer.addr(), wire.MethodHandOver, name)
 			c.loseIssuer()
 		}, 4, 6},
 		"it leaves": {func(c campaign, _ []string) { c.end(c.issuer, nil) }, 4, 6},

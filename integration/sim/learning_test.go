@@ -17,7 +17,7 @@ import (
 	"github.com/jubatus/jubatus-go/integration/testkit/nettest"
 	"github.com/jubatus/jubatus-go/internal/daemon"
 	"github.com/jubatus/jubatus-go/internal/wait"
-	"github.com/jubatus/jubatus-go/rpc/wire/issuer"
+	"github.com/jubatus/jubatus-go/rpc/wire"
 )
 
 // In these scenarios, one server learns a recommended classifier, and then fails.
@@ -297,7 +297,7 @@ func TestOneServerChoosesForABandit(t *testing.T) {
 				check(s.t, err)
 				check(s.t, msgpack.Unmarshal(result, &choice))
 
-				from, _ := issuer.Of(choice[0].(string))
+				from, _ := wire.IssuerOf(choice[0].(string))
 				issuers[from.Address] = true
 			}
 		}

@@ -1,4 +1,5 @@
-// Package clock judges times that were stored or sent. They have no monotonic reading, and may be from a wrong clock.
+// Package clock guards against a wall clock that is wrong or gets set. It judges times that were stored or sent, which
+// have no monotonic reading, and turns times into integers without losing that reading.
 package clock
 
 import "time"

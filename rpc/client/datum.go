@@ -10,7 +10,6 @@ import (
 	"strconv"
 
 	"github.com/jubatus/jubatus-go/rpc/datum"
-	"github.com/jubatus/jubatus-go/rpc/datum/longid"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -64,7 +63,7 @@ func (f *flattener) number(v float64) { f.values.AddNum(f.name, v) }
 
 func (f *flattener) integer(v int64) {
 	f.digits = f.digits[:0]
-	if v >= longid.Least || v <= -longid.Least {
+	if v >= datum.LeastLongID || v <= -datum.LeastLongID {
 		f.digits = strconv.AppendInt(f.digits, v, 10)
 	}
 	f.values.AddNumeral(f.name, float64(v), f.digits)
@@ -72,7 +71,7 @@ func (f *flattener) integer(v int64) {
 
 func (f *flattener) unsigned(v uint64) {
 	f.digits = f.digits[:0]
-	if v >= longid.Least {
+	if v >= datum.LeastLongID {
 		f.digits = strconv.AppendUint(f.digits, v, 10)
 	}
 	f.values.AddNumeral(f.name, float64(v), f.digits)

@@ -1,7 +1,6 @@
 package datum
 
 import (
-	"github.com/jubatus/jubatus-go/rpc/datum/longid"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -44,7 +43,7 @@ func (e *Encoder) AddNum(key []byte, value float64) {
 // keeps them if it fits into 64 bits, because it may be an id.
 func (e *Encoder) AddNumeral(key []byte, value float64, text []byte) {
 	e.nums.add(key)
-	e.nums.b = longid.Append(e.nums.b, value, text)
+	e.nums.b = AppendLongID(e.nums.b, value, text)
 }
 
 // AddBinary adds a binary value.

@@ -4,7 +4,6 @@ import (
 	"strconv"
 
 	"github.com/jubatus/jubatus-go/rpc/datum"
-	"github.com/jubatus/jubatus-go/rpc/datum/longid"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 	"github.com/jubatus/jubatus-go/rpc/service"
 )
@@ -175,6 +174,6 @@ func (c *cursor) pairElement(t *service.Type) error {
 	}
 	start := c.pos
 	x, err := c.float()
-	c.out = longid.Append(c.out, x, c.text[start:c.pos])
+	c.out = datum.AppendLongID(c.out, x, c.text[start:c.pos])
 	return err
 }

@@ -4,7 +4,7 @@ import (
 	"strconv"
 	"unicode/utf8"
 
-	"github.com/jubatus/jubatus-go/rpc/datum/longid"
+	"github.com/jubatus/jubatus-go/rpc/datum"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 	"github.com/jubatus/jubatus-go/rpc/service"
 )
@@ -74,7 +74,7 @@ func (c *cursor) flatDatum(i int) int {
 			if x, end = number(text, i); end < 0 {
 				return -1
 			}
-			nums = longid.Append(mpack.AppendRaw(mpack.AppendArrayHeader(nums, 2), key), x, text[i:end])
+			nums = datum.AppendLongID(mpack.AppendRaw(mpack.AppendArrayHeader(nums, 2), key), x, text[i:end])
 			nNums++
 		}
 		i = skipBlanks(text, end)

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/files"
-	"github.com/jubatus/jubatus-go/internal/files/retention"
 	"github.com/jubatus/jubatus-go/learner/disk/checkpoint"
 	"github.com/jubatus/jubatus-go/learner/disk/journal"
 )
@@ -61,7 +60,7 @@ func (h home) pruneEarlier(model string) error {
 	}
 
 	slices.SortStableFunc(earlier, func(a, b string) int { return started[a].Compare(started[b]) })
-	return retention.Prune(earlier, func(path string) int64 { return retention.DirSize(home{path: path}.state()) })
+	return files.Prune(earlier, func(path string) int64 { return files.DirSize(home{path: path}.state()) })
 }
 
 // hasUserFiles reports whether the home may have more than the server puts there by itself, such as saved models.

@@ -13,7 +13,6 @@ import (
 
 	"github.com/jubatus/jubatus-go/docs"
 	"github.com/jubatus/jubatus-go/internal/files"
-	"github.com/jubatus/jubatus-go/internal/files/retention"
 	"github.com/jubatus/jubatus-go/learner/disk/checkpoint"
 	"github.com/jubatus/jubatus-go/learner/disk/durable"
 	"github.com/jubatus/jubatus-go/learner/engine/config"
@@ -32,7 +31,7 @@ func (h home) state() string { return filepath.Join(h.path, "state") }
 const asideTime = "20060102T150405.000000"
 
 // setAside returns the folders that --fresh has put aside, beginning with the oldest.
-func (h home) setAside() []string { return retention.Copies(h.path+".2", retention.Suffix) } // followed by the rest of a time
+func (h home) setAside() []string { return files.Copies(h.path+".2", files.PreviousSuffix) } // followed by the rest of a time
 
 // chooseHome returns the folder with a name, and changes nothing. While another server uses that, and from
 // then on, a server has a folder for its port.
@@ -71,11 +70,11 @@ func (h home) checkOutside(paths ...string) error {
 // create makes the folder. One that it replaces is put aside, and can displace earlier ones, but never much larger ones.
 func (h home) create() error {
 	if h.replaces {
-		aside := h.path + "." + time.Now().UTC().Format(asideTime) + retention.Suffix
+		aside := h.path + "." + time.Now().UTC().Format(asideTime) + files.PreviousSuffix
 		if err := os.Rename(h.path, aside); err != nil {
 			return err
 		}
-		if err := retention.Prune(retention.EndingWith(h.setAside(), aside), learnedSize); err != nil {
+		if err := files.Prune(files.EndingWith(h.setAside(), aside), learnedSize); err != nil {
 			return err
 		}
 	}
@@ -86,10 +85,10 @@ func (h home) create() error {
 // because its file is not much smaller than that of a model with a few examples.
 func learnedSize(path string) (size int64) {
 	if h := (home{path: path}); h.hasLearned() {
-		size = retention.DirSize(h.state())
+		size = files.DirSize(h.state())
 	}
 	for _, saved := range files.Glob(path, "*.jubatus") {
-		size += retention.DirSize(saved)
+		size += files.DirSize(saved)
 	}
 	return size
 }

@@ -15,7 +15,6 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/records/routes"
 	"github.com/jubatus/jubatus-go/coord/records/wanted"
-	"github.com/jubatus/jubatus-go/coord/watching"
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
@@ -123,7 +122,7 @@ type follower struct {
 
 // followWhileNeeded reads the names after each change, until no call has needed them for a while.
 func (f *follower) followWhileNeeded(ctx context.Context) {
-	watches := watching.New(ctx, f.coordinator)
+	watches := coord.NewWatches(ctx, f.coordinator)
 	defer watches.Close()
 	defer wait.Woken(f.demand) // later calls may have repeated it
 	check := time.NewTicker(linger)
@@ -148,7 +147,7 @@ func (f *follower) followWhileNeeded(ctx context.Context) {
 }
 
 // read replaces the last reading. It adds the paths that it reads to some watches, unless these are nil.
-func (f *follower) read(ctx context.Context, watches *watching.Set) error {
+func (f *follower) read(ctx context.Context, watches *coord.Watches) error {
 	if watches != nil {
 		types, err := f.coordinator.Children(ctx, coord.Configs)
 		if err != nil {

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/wait/waitlock"
+	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
 // Model is a model of which versions are kept.
@@ -30,7 +30,7 @@ type Archiver struct {
 	Store Store
 	ID    string
 
-	turn waitlock.Mutex // held from Begin to its end
+	turn wait.Mutex // held from Begin to its end
 
 	mu        sync.Mutex
 	interrupt context.CancelFunc // of the last scheduled turn

@@ -12,7 +12,6 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/records/versions"
-	"github.com/jubatus/jubatus-go/coord/snapshot"
 	"github.com/jubatus/jubatus-go/internal/activity"
 )
 
@@ -231,7 +230,7 @@ func Processes(ctx context.Context, c coord.Coordinator) ([]activity.Process, er
 	if err != nil {
 		return nil, err
 	}
-	tree, err := snapshot.Take(ctx, c, nil, []string{coord.Actors, coord.Proxies, coord.Supervisors})
+	tree, err := coord.Snapshot(ctx, c, nil, []string{coord.Actors, coord.Proxies, coord.Supervisors})
 	if err != nil {
 		return nil, err
 	}
@@ -246,7 +245,7 @@ func Processes(ctx context.Context, c coord.Coordinator) ([]activity.Process, er
 // Configured returns the clusters that have a configuration, sorted by type and name. Unlike coord.ListConfigs, it does
 // not transfer the configurations.
 func Configured(ctx context.Context, c coord.Coordinator) (all []activity.Cluster, err error) {
-	tree, err := snapshot.Take(ctx, c, nil, []string{coord.Configs})
+	tree, err := coord.Snapshot(ctx, c, nil, []string{coord.Configs})
 	if err != nil {
 		return nil, fmt.Errorf("listing %s: %w", coord.Configs, err)
 	}

@@ -391,7 +391,7 @@ func (c *FakeClient) List(ctx context.Context, path string, known func(string) b
 	return children, err
 }
 
-// ReadTrees implements snapshot.Reader.
+// ReadTrees implements coord.TreeReader.
 func (c *FakeClient) ReadTrees(ctx context.Context, withData, namesOnly []string) (map[string]coord.Node, error) {
 	nodes := map[string]coord.Node{}
 	err := c.call(ctx, func() error {

@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/coord/snapshot"
 )
 
 // A snapshot answers as its service did, whether or not that can read whole subtrees.
@@ -31,7 +30,7 @@ func testSnapshot(t *testing.T, e *env) {
 		e.check(err)
 		return fmt.Sprint(node, errors.Is(missing, coord.ErrNoNode), names, children)
 	}
-	taken, err := snapshot.Take(e.ctx(), c, []string{e.path("a")}, []string{e.path("names")})
+	taken, err := coord.Snapshot(e.ctx(), c, []string{e.path("a")}, []string{e.path("names")})
 	e.check(err)
 	for _, path := range paths {
 		if got, want := describe(taken, path), describe(c, path); got != want {

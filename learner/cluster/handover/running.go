@@ -7,7 +7,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/records/manifest"
-	"github.com/jubatus/jubatus-go/internal/wait/waitlock"
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
@@ -18,7 +18,7 @@ import (
 // before that version. A view may learn of the nodes later than the server learns of the version, so
 // an owner counts as away only after the nodes were read under that version.
 type running struct {
-	mu      waitlock.Mutex
+	mu      wait.Mutex
 	view    *coord.Ring
 	version uint64
 	read    []coord.Identity // since view and version were the latest

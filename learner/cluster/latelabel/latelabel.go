@@ -12,7 +12,6 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/jubatus/jubatus-go/internal/wait"
-	"github.com/jubatus/jubatus-go/internal/wait/waitlock"
 	"github.com/jubatus/jubatus-go/learner/cluster/member"
 	"github.com/jubatus/jubatus-go/learner/cluster/mirroring"
 	"github.com/jubatus/jubatus-go/learner/engine"
@@ -70,7 +69,7 @@ type Service struct {
 	holder    atomic.Pointer[mirroring.Holder]
 	stopTasks []func()
 
-	learning waitlock.Mutex // held while predictions are learned or moved
+	learning wait.Mutex     // held while predictions are learned or moved
 	warned   bool           // whether one-sided labels have been logged; only the goroutine of Start uses it
 	refusals rate.Sometimes // limits the warnings about predictions that the model refuses
 	failures rate.Sometimes // limits those about the disk

@@ -8,7 +8,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/records/changes"
 	"github.com/jubatus/jubatus-go/coord/records/saverecord"
-	"github.com/jubatus/jubatus-go/internal/wait/waitlock"
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/cluster/membership"
 	"github.com/jubatus/jubatus-go/learner/disk/modelfile"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -64,14 +64,14 @@ func TestFailedRequestChangesNothing(t *testing.T) {
 }
 
 func TestCallThatTimesOutLeavesTheLockToItsHolder(t *testing.T) {
-	access := func(r *rig) *waitlock.Mutex { return &r.Member.access }
-	pass := func(r *rig) *waitlock.Mutex { return &r.follower().lock }
-	reading := func(r *rig) *waitlock.Mutex { return &r.Fence.reading }
-	recording := func(r *rig) *waitlock.Mutex { return r.Protocol.(managed).recording }
+	access := func(r *rig) *wait.Mutex { return &r.Member.access }
+	pass := func(r *rig) *wait.Mutex { return &r.follower().lock }
+	reading := func(r *rig) *wait.Mutex { return &r.Fence.reading }
+	recording := func(r *rig) *wait.Mutex { return r.Protocol.(managed).recording }
 
 	for _, tc := range []struct {
 		name string
-		lock func(*rig) *waitlock.Mutex
+		lock func(*rig) *wait.Mutex
 		call func(context.Context, *rig) error
 	}{
 		{"Read", access, func(ctx context.Context, r *rig) error { return errOf(r.Member.Read(ctx)) }},

@@ -7,7 +7,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/records/manifest"
-	"github.com/jubatus/jubatus-go/internal/wait/waitlock"
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/cluster/membership"
 )
 
@@ -23,9 +23,9 @@ type Fence struct {
 
 	reads atomic.Uint64 // how many have begun
 
-	reading   waitlock.Mutex // guards the following fields
-	completed uint64         // the number of the latest read that has ended
-	failed    time.Time      // when that has failed, or zero
+	reading   wait.Mutex // guards the following fields
+	completed uint64     // the number of the latest read that has ended
+	failed    time.Time  // when that has failed, or zero
 	latest    manifest.Manifest
 	known     bool // whether any read has succeeded
 }

@@ -9,7 +9,6 @@ import (
 	"github.com/jubatus/jubatus-go/coord/records/manifest"
 	"github.com/jubatus/jubatus-go/internal/clock"
 	"github.com/jubatus/jubatus-go/internal/wait"
-	"github.com/jubatus/jubatus-go/internal/wait/waitlock"
 	"github.com/jubatus/jubatus-go/learner/cluster/membership"
 	"github.com/jubatus/jubatus-go/learner/replica"
 )
@@ -19,8 +18,8 @@ import (
 type follower struct {
 	*node
 
-	lock   waitlock.Mutex // held during a pass; taken before the mixer's Exchange
-	staged *staged        // guarded by lock; nil if there is none in memory
+	lock   wait.Mutex // held during a pass; taken before the mixer's Exchange
+	staged *staged    // guarded by lock; nil if there is none in memory
 }
 
 // Run implements Protocol.

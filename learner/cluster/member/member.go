@@ -21,7 +21,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord/records/manifest"
 	"github.com/jubatus/jubatus-go/internal/files"
 	"github.com/jubatus/jubatus-go/internal/version"
-	"github.com/jubatus/jubatus-go/internal/wait/waitlock"
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/cluster/membership"
 	"github.com/jubatus/jubatus-go/learner/disk/stall"
 )
@@ -52,7 +52,7 @@ type Member struct {
 	Options
 	Writes *stall.Tracker // to the state directory
 
-	access waitlock.Mutex // held while the record is read or written, so that the copy never goes back
+	access wait.Mutex // held while the record is read or written, so that the copy never goes back
 
 	writing sync.Mutex // held while the card is written; taken before mu
 	saved   card       // on disk; guarded by writing

@@ -12,7 +12,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/records/manifest"
 	"github.com/jubatus/jubatus-go/coord/records/saverecord"
-	"github.com/jubatus/jubatus-go/internal/wait/waitlock"
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/disk/modelfile"
 	"github.com/jubatus/jubatus-go/learner/replica/lifecycle"
 )
@@ -22,7 +22,7 @@ type savedFiles struct {
 	*node
 	follower *follower
 
-	recording *waitlock.Mutex // so that the record has the last of concurrent saves
+	recording *wait.Mutex // so that the record has the last of concurrent saves
 }
 
 func (s savedFiles) store() saverecord.Store { return saverecord.Store(s.Member.Store) }

@@ -12,7 +12,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/records/changes"
 	"github.com/jubatus/jubatus-go/coord/records/manifest"
-	"github.com/jubatus/jubatus-go/internal/wait/waitlock"
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/disk/modelfile"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/replica"
@@ -157,7 +157,7 @@ func (s *Server) Attach(m Mixer, floor FloorOptions) {
 	s.Fence = &Fence{n: n}
 	if s.Member.Epochs {
 		f, c := &follower{node: n}, &committer{node: n, run: NewName()}
-		saved := savedFiles{n, f, new(waitlock.Mutex)}
+		saved := savedFiles{n, f, new(wait.Mutex)}
 		s.Protocol = managed{f, replacer{n, f, c, saved, new(atomic.Uint64)}, c, saved}
 	}
 }

@@ -8,7 +8,6 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord/records/manifest"
 	"github.com/jubatus/jubatus-go/internal/wait"
-	"github.com/jubatus/jubatus-go/internal/wait/waitlock"
 	"github.com/jubatus/jubatus-go/learner/cluster/holders"
 	"github.com/jubatus/jubatus-go/learner/feedback/waiting"
 	"github.com/jubatus/jubatus-go/learner/replica/lifecycle"
@@ -30,13 +29,13 @@ var ErrRefused = lifecycle.Refusal(service.NotReady + ": it cannot mirror predic
 // Holder looks after the mirrors that a server holds for others.
 type Holder struct {
 	server
-	learning *waitlock.Mutex
+	learning *wait.Mutex
 	received chan struct{} // receives a value after each message
 }
 
 // NewHolder continues with the mirrors of an open store. While it takes one over, it holds the lock learning, which must keep
 // the server from learning its predictions: after a crash, it could inherit a learned one again.
-func NewHolder(s Server, store *waiting.Store, learning *waitlock.Mutex) (*Holder, error) {
+func NewHolder(s Server, store *waiting.Store, learning *wait.Mutex) (*Holder, error) {
 	return &Holder{server: server{s, store}, learning: learning, received: make(chan struct{}, 1)}, store.OpenMirrors()
 }
 

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/wait"
-	"github.com/jubatus/jubatus-go/internal/wait/waitlock"
 	"github.com/jubatus/jubatus-go/learner/feedback/waiting"
 	"github.com/jubatus/jubatus-go/learner/replica/lifecycle"
 )
@@ -37,8 +36,8 @@ type Owner struct {
 	progress *progress
 	urgent   chan struct{} // receives a value when a call waits for a round
 
-	turn      waitlock.Mutex // held for a round; guards what follows
-	link      *link          // to the mirror that the record names; nil if no mirror follows the store
+	turn      wait.Mutex // held for a round; guards what follows
+	link      *link      // to the mirror that the record names; nil if no mirror follows the store
 	nextBegin time.Time
 }
 

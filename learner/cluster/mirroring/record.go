@@ -8,7 +8,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/records/manifest"
-	"github.com/jubatus/jubatus-go/internal/wait/waitlock"
+	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
 // standing is the content of an owner's record. A missing record has the zero value.
@@ -23,7 +23,7 @@ type record struct {
 	coordinator coord.Coordinator
 	path        string
 
-	lock    waitlock.Mutex
+	lock    wait.Mutex
 	known   bool // whether the next three fields are the result of the last read or write
 	exists  bool
 	version int64

@@ -14,7 +14,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/records/changes"
 	"github.com/jubatus/jubatus-go/coord/records/manifest"
-	"github.com/jubatus/jubatus-go/internal/wait/waitlock"
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/cluster/member"
 	"github.com/jubatus/jubatus-go/learner/disk/durable"
 	"github.com/jubatus/jubatus-go/learner/engine"
@@ -180,7 +180,7 @@ type mixer struct {
 	modelChanges atomic.Uint64
 
 	// roundLock is held during a round, so that this process leads only one at a time.
-	roundLock waitlock.Mutex
+	roundLock wait.Mutex
 	running   atomic.Bool
 
 	// ctx is canceled by Stop. It is the context for all of the mixer's work, except for handling calls from other
@@ -192,7 +192,7 @@ type mixer struct {
 
 	// diffLock is held while a diff is read from the model or put into it. It
 	// is always locked before the model.
-	diffLock waitlock.Mutex
+	diffLock wait.Mutex
 }
 
 func newMixer(s Settings, n Node) *mixer {

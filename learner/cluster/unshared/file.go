@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/files"
-	"github.com/jubatus/jubatus-go/internal/files/retention"
 	"github.com/jubatus/jubatus-go/learner/disk/modelfile"
 )
 
@@ -48,18 +47,18 @@ func (f file) setAside() error {
 		return nil
 	}
 
-	to := f.path + "." + stamp + retention.Suffix
+	to := f.path + "." + stamp + files.PreviousSuffix
 	if err := os.Rename(f.path, to); err != nil {
 		return fmt.Errorf("keep the data of an earlier server: %w", err)
 	}
-	f.log.Warn("the data of an earlier server at this address are kept in " + to + " " + retention.Rule)
+	f.log.Warn("the data of an earlier server at this address are kept in " + to + " " + files.PruneRule)
 
 	// In a public folder, the files of another user could displace all files of this user.
-	copies := slices.DeleteFunc(retention.Copies(f.path+".", retention.Suffix), func(path string) bool {
+	copies := slices.DeleteFunc(files.Copies(f.path+".", files.PreviousSuffix), func(path string) bool {
 		info, err := os.Lstat(path)
 		return err != nil || !info.Mode().IsRegular() || files.Planted(f.dir, info)
 	})
-	if err := retention.Prune(retention.EndingWith(copies, to), ModelSize); err != nil {
+	if err := files.Prune(files.EndingWith(copies, to), ModelSize); err != nil {
 		f.log.Warn("cannot delete the older copies of these data: " + err.Error())
 	}
 	return nil

@@ -6,14 +6,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/files/retention"
+	"github.com/jubatus/jubatus-go/internal/files"
 )
 
 // The two latest parts that were set aside stay, and so does an older one that is much larger. A link displaces none of them.
 func TestOlderPartsAreDeleted(t *testing.T) {
 	p := newProcess(t)
 	part := p.persister().file
-	p.must(os.Symlink("nowhere", p.SavePath+".9"+retention.Suffix))
+	p.must(os.Symlink("nowhere", p.SavePath+".9"+files.PreviousSuffix))
 	p.must(part.setAside())
 
 	large := strings.Repeat("large", 10)

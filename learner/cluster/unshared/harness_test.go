@@ -15,7 +15,6 @@ import (
 	"github.com/jubatus/jubatus-go/coord/records/manifest"
 	"github.com/jubatus/jubatus-go/integration/testkit/coordtest"
 	"github.com/jubatus/jubatus-go/internal/files"
-	"github.com/jubatus/jubatus-go/internal/files/retention"
 	"github.com/jubatus/jubatus-go/internal/statedir"
 	"github.com/jubatus/jubatus-go/learner/cluster/member"
 	"github.com/jubatus/jubatus-go/learner/disk/checkpoint"
@@ -105,7 +104,7 @@ func (p *process) writePart(text string, at time.Time) {
 
 // parts returns the texts of the parts that are set aside, the oldest first, and then that of the present part.
 func (p *process) parts() (texts []string) {
-	for _, path := range append(retention.Copies(p.SavePath+".", retention.Suffix), p.SavePath) {
+	for _, path := range append(files.Copies(p.SavePath+".", files.PreviousSuffix), p.SavePath) {
 		if system, err := modelfile.Describe(path); err == nil {
 			texts = append(texts, system.ID)
 		}

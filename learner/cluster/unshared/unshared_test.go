@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/internal/files/retention"
+	"github.com/jubatus/jubatus-go/internal/files"
 )
 
 // A starting server loads a file only into a new state directory, and an agent's server loads only its own part.
@@ -86,7 +86,7 @@ func TestClose(t *testing.T) {
 func TestCloseKeepsAPartThatCannotMove(t *testing.T) {
 	p := processWith(t, []change{updated, strangersPart})
 	k := p.persister()
-	occupied := p.SavePath + "." + k.file.stamp() + retention.Suffix
+	occupied := p.SavePath + "." + k.file.stamp() + files.PreviousSuffix
 	p.must(os.Mkdir(occupied, 0o700))
 
 	p.must(k.Close(t.Context()))

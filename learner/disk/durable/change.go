@@ -10,7 +10,6 @@ import (
 	"github.com/jubatus/jubatus-go/learner/disk/modelfile"
 	"github.com/jubatus/jubatus-go/learner/engine/config"
 	"github.com/jubatus/jubatus-go/learner/engine/config/declared"
-	"github.com/jubatus/jubatus-go/learner/engine/config/difference"
 	"github.com/jubatus/jubatus-go/learner/engine/config/itemsconfig"
 	"github.com/jubatus/jubatus-go/learner/engine/edition"
 	"github.com/jubatus/jubatus-go/learner/replica/declarations"
@@ -64,8 +63,8 @@ func Conflicts(typ string, before, after *config.Value) []string {
 	p, a := nonAdjustableConfigParts(typ, before)
 	q, b := nonAdjustableConfigParts(typ, after)
 
-	keys := difference.Keys(a, b)
-	for _, key := range difference.Keys(p, q) {
+	keys := config.DifferentKeys(a, b)
+	for _, key := range config.DifferentKeys(p, q) {
 		keys = append(keys, "parameter."+key)
 	}
 	for _, key := range declared.Conflicts(typ, before, after) {

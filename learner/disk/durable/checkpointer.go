@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord/records/changes"
-	"github.com/jubatus/jubatus-go/internal/wait/waitlock"
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/disk/checkpoint"
 )
 
@@ -19,7 +19,7 @@ type checkpointer struct {
 	rec *journalRecorder
 
 	// writeLock is held while a checkpoint is written, so that there is only one at a time.
-	writeLock waitlock.Mutex
+	writeLock wait.Mutex
 	last      atomic.Pointer[checkpointInfo]
 
 	// copyBytes is the memory that the copy of the model occupies while it is written.

@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/jubatus/jubatus-go/internal/files/retention"
+	"github.com/jubatus/jubatus-go/internal/files"
 	"github.com/jubatus/jubatus-go/learner/cluster/member"
 	"github.com/jubatus/jubatus-go/learner/disk/checkpoint"
 )
@@ -165,16 +165,16 @@ func (d *stateDirectory) renameAsRetired() (path, until string, err error) {
 		return first, "until you delete them", os.Rename(d.Dir, first)
 	}
 
-	const suffix = retention.Suffix + retiredSuffix
+	const suffix = files.PreviousSuffix + retiredSuffix
 	path = d.Dir + "." + formatDirTime(d.Now()) + suffix
 	if err := os.Rename(d.Dir, path); err != nil {
 		return "", "", err
 	}
-	copies := retention.EndingWith(retention.Copies(d.Dir+".", suffix), path)
-	if err := retention.Prune(copies, retention.DirSize); err != nil {
+	copies := files.EndingWith(files.Copies(d.Dir+".", suffix), path)
+	if err := files.Prune(copies, files.DirSize); err != nil {
 		d.Log.Warn("cannot delete the older state directories: " + err.Error())
 	}
-	return path, retention.Rule, nil
+	return path, files.PruneRule, nil
 }
 
 // replaceWithEmpty retires the directory, whose model does not fit the configuration as reason says, and creates an

@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/files"
-	"github.com/jubatus/jubatus-go/internal/files/retention"
 	"github.com/jubatus/jubatus-go/learner/cluster/member"
 )
 
@@ -200,7 +199,7 @@ func TestRetiredDirectories(t *testing.T) {
 			leaveModel(t, dir, id, defaultOf(id))
 		}
 
-		later := files.Glob(filepath.Dir(dir), "*"+retention.Suffix+retiredSuffix)
+		later := files.Glob(filepath.Dir(dir), "*"+files.PreviousSuffix+retiredSuffix)
 		if len(later) != 2 {
 			t.Fatalf("%q are kept", later)
 		}
@@ -245,7 +244,7 @@ func TestForeignDirectoryCannotMove(t *testing.T) {
 		dir := newDir(t)
 		leaveModel(t, dir, "foreign", defaultOf("another"))
 		leaveModel(t, dir+retiredSuffix, "first")
-		leaveModel(t, dir+"."+formatDirTime(time.Now())+retention.Suffix+retiredSuffix, "second")
+		leaveModel(t, dir+"."+formatDirTime(time.Now())+files.PreviousSuffix+retiredSuffix, "second")
 		leaveModel(t, dir+"-free", "free", defaultOf("id"))
 
 		s := newServer(t, dir, defaultOf("id"))

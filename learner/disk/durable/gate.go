@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/wait"
-	"github.com/jubatus/jubatus-go/internal/wait/waitlock"
 )
 
 // updateGate keeps calls that change the model from overlapping with checkpoints, which must contain either all effects
@@ -22,7 +21,7 @@ type updateGate struct {
 	inside sync.RWMutex
 
 	// closeLock is held by the goroutine that is closing the gate, or has shut it.
-	closeLock waitlock.Mutex
+	closeLock wait.Mutex
 
 	// closing is the attempt to close the gate that is in progress or has succeeded. It is nil while the gate is open.
 	closing atomic.Pointer[gateShutAttempt]

@@ -11,7 +11,6 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord/records/changes"
 	"github.com/jubatus/jubatus-go/internal/files"
-	"github.com/jubatus/jubatus-go/internal/files/retention"
 	"github.com/jubatus/jubatus-go/learner/disk/checkpoint"
 	"github.com/jubatus/jubatus-go/learner/engine"
 )
@@ -106,7 +105,7 @@ func TestDefaultDirectoryOfAnotherConfiguration(t *testing.T) {
 	second.shutDown()
 	expectModel(t, first.Dir+retiredSuffix, "a")
 
-	occupied := first.Dir + "." + formatDirTime(now) + retention.Suffix + retiredSuffix
+	occupied := first.Dir + "." + formatDirTime(now) + files.PreviousSuffix + retiredSuffix
 	succeed(t, os.Mkdir(occupied, 0o700))
 	if err := newServer(t, first.Dir, byDefault).tryOpen(t.Context()); !errors.Is(err, fs.ErrExist) {
 		t.Errorf("without a free name for the directory: %v", err)

@@ -12,7 +12,7 @@ import (
 	"github.com/jubatus/jubatus-go/integration/testkit/disktest"
 	"github.com/jubatus/jubatus-go/integration/testkit/need"
 	"github.com/jubatus/jubatus-go/integration/testkit/poll"
-	"github.com/jubatus/jubatus-go/internal/clock/monotonic"
+	"github.com/jubatus/jubatus-go/internal/clock"
 )
 
 // replaceFile makes a Log write to another file, and returns the present one.
@@ -212,7 +212,7 @@ func TestSecondIsBounded(t *testing.T) {
 	if err := l.Commit(); err != nil {
 		t.Fatal(err)
 	}
-	l.unsynced.Store(monotonic.Nanos(time.Now().Add(-2 * mostUnsynced)))
+	l.unsynced.Store(clock.Monotonic(time.Now().Add(-2 * mostUnsynced)))
 	l.Append([]byte("second"))
 	committed := make(chan error)
 	go func() { committed <- l.Commit() }()

@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/clock/monotonic"
+	"github.com/jubatus/jubatus-go/internal/clock"
 	"github.com/jubatus/jubatus-go/internal/files"
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
@@ -132,7 +132,7 @@ func (l *Log) Commit() error {
 	if err := l.commit(l.appended.Load()); err != nil {
 		return err
 	}
-	if at := l.unsynced.Load(); l.sync == Second && at > 0 && monotonic.Now()-at > int64(mostUnsynced) {
+	if at := l.unsynced.Load(); l.sync == Second && at > 0 && clock.MonotonicNow()-at > int64(mostUnsynced) {
 		return l.Flush()
 	}
 	return nil
@@ -228,7 +228,7 @@ func (l *Log) tryWrite() error {
 	l.size += int64(len(l.pending))
 	l.written.Add(int64(len(l.pending)))
 	l.dirty = true
-	l.unsynced.CompareAndSwap(0, monotonic.Now())
+	l.unsynced.CompareAndSwap(0, clock.MonotonicNow())
 	if l.pending = l.pending[:0]; cap(l.pending) > keptBuffer {
 		l.pending = nil
 	}
@@ -258,7 +258,7 @@ func (l *Log) Flush() error {
 	defer l.syncing.Unlock()
 	l.writing.Lock()
 	err := l.write(l.sync == Always) // which counts records as safe only after the sync
-	f, h, dirty, began := l.file, l.header(), l.dirty, monotonic.Now()
+	f, h, dirty, began := l.file, l.header(), l.dirty, clock.MonotonicNow()
 	l.dirty = l.dirty && err != nil
 	l.writing.Unlock()
 	if err != nil || !dirty {

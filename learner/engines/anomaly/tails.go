@@ -18,7 +18,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/vectors"
 	"github.com/jubatus/jubatus-go/rpc/datum"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
-	"github.com/jubatus/jubatus-go/rpc/wire/scoring"
+	"github.com/jubatus/jubatus-go/rpc/wire"
 )
 
 // tailsEngine is the engine of the recommended method. It learns what is normal
@@ -143,7 +143,7 @@ func (t *tailsEngine) add(c *engine.Call) error {
 	}
 	if !learned {
 		c.Lock()
-		if score, err = t.learn(c, s, scoring.Read(c.Args).Since); err != nil {
+		if score, err = t.learn(c, s, wire.ReadScoring(c.Args).Since); err != nil {
 			return unlessReplayed(c, err)
 		}
 	}

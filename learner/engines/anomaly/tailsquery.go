@@ -5,7 +5,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
-	"github.com/jubatus/jubatus-go/rpc/wire/scoring"
+	"github.com/jubatus/jubatus-go/rpc/wire"
 )
 
 // query returns the handler of a method that scores a datum without learning it. In a cluster, the server that would learn the
@@ -18,7 +18,7 @@ func (t *tailsEngine) query(method string, appendResult func(out []byte, score f
 		if err := t.readDatum(&c.Args, s); err != nil {
 			return err
 		}
-		options := scoring.Read(c.Args)
+		options := wire.ReadScoring(c.Args)
 
 		if t.peers != nil && !options.Forwarded {
 			answer, elsewhere := t.askOwner(c, s, method, encoded, options)
@@ -47,7 +47,7 @@ func (t *tailsEngine) query(method string, appendResult func(out []byte, score f
 
 // askOwner reports whether another server owns the series of a datum, and returns its answer unless it has failed. A datum that is
 // not valid has no answer, so that this server reports the error.
-func (t *tailsEngine) askOwner(c *engine.Call, s *tailsCall, method string, encoded mpack.Reader, options scoring.Options) (answer []byte, elsewhere bool) {
+func (t *tailsEngine) askOwner(c *engine.Call, s *tailsCall, method string, encoded mpack.Reader, options wire.Scoring) (answer []byte, elsewhere bool) {
 	key, err := t.route(c, s)
 	if err != nil || key == nil {
 		return nil, false

@@ -1,15 +1,17 @@
 package anomaly
 
-import "github.com/jubatus/jubatus-go/learner/search/similar/unusable"
+import (
+	"github.com/jubatus/jubatus-go/learner/search/similar"
+)
 
 // DropUnusable removes the values that update would refuse from a loaded model, and
 // describes them. light_lof stores no values, so it removes their rows.
 func (a *Anomaly) DropUnusable() []string {
 	switch l := a.Model.(type) {
 	case *fullLOF:
-		return unusable.Values(l.index, l.discard, l.restore)
+		return similar.DropUnusableValues(l.index, l.discard, l.restore)
 	case *lightLOF:
-		return unusable.Rows(l.index, func(id []byte) {
+		return similar.DropUnusableRows(l.index, func(id []byte) {
 			l.drop(id)
 			if l.unlearner != nil {
 				l.unlearner.Remove(id)

@@ -2,7 +2,7 @@ package classifier
 
 import (
 	"github.com/jubatus/jubatus-go/learner/features/fv"
-	"github.com/jubatus/jubatus-go/learner/supervised/linear/confidence"
+	"github.com/jubatus/jubatus-go/learner/supervised/linear"
 )
 
 // rule is how a linear method learns from an example. What all linear methods
@@ -52,8 +52,8 @@ type example struct {
 // weights of the best wrong label change by the same amount in the opposite
 // direction.
 type change struct {
-	tau       float64           // for rules without variances: how far the weights move along the vector
-	confident confidence.Update // for rules with variances
+	tau       float64       // for rules without variances: how far the weights move along the vector
+	confident linear.Update // for rules with variances
 }
 
 // outcome is the effect of an example.
@@ -70,9 +70,9 @@ const (
 type constants struct {
 	c           float64
 	halfInverse float64 // 1/(2C)
-	confident   confidence.Constants
+	confident   linear.Confidence
 }
 
 func newConstants(c float32) constants {
-	return constants{float64(c), float64(1 / (2 * c)), confidence.NewConstants(c)}
+	return constants{float64(c), float64(1 / (2 * c)), linear.NewConfidence(c)}
 }

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"github.com/jubatus/jubatus-go/internal/wait/waitlock"
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/engine/owning"
 	"github.com/jubatus/jubatus-go/rpc/service"
@@ -18,8 +18,8 @@ import (
 type mirror struct {
 	begun atomic.Uint64 // the number of refreshes
 
-	mu        waitlock.Mutex // guards what follows; it is held while other servers are called
-	refreshed uint64         // the number of the last refresh if it has succeeded, else 0
+	mu        wait.Mutex // guards what follows; it is held while other servers are called
+	refreshed uint64     // the number of the last refresh if it has succeeded, else 0
 	graph     *network
 	cursors   map[string]cursor // how much the graph has of each server, by its id
 }

@@ -1,8 +1,10 @@
 package nearestneighbor
 
-import "github.com/jubatus/jubatus-go/learner/search/similar/unusable"
+import (
+	"github.com/jubatus/jubatus-go/learner/search/similar"
+)
 
 // DropUnusable removes the rows whose norm is not finite from a loaded model, and describes them.
 func (n NearestNeighbor) DropUnusable() []string {
-	return unusable.Rows(n.Model.store, func(id []byte) { n.Model.Remove(id) })
+	return similar.DropUnusableRows(n.Model.store, func(id []byte) { n.Model.Remove(id) })
 }

@@ -5,7 +5,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engines/recommender/timeline"
 	"github.com/jubatus/jubatus-go/learner/features/fv"
 	"github.com/jubatus/jubatus-go/learner/feedback/prequential"
-	"github.com/jubatus/jubatus-go/rpc/wire/delivery"
+	"github.com/jubatus/jubatus-go/rpc/wire"
 )
 
 // learning is the state of an event while the index processes it.
@@ -79,7 +79,7 @@ func (u *users) eventOf(c *call) timeline.Event {
 	c.ratings = u.ratingsIn(&c.vector, c.ratings)
 	e := timeline.Event{User: string(c.id), Ratings: c.ratings}
 
-	record := delivery.Read(c.Call.Args)
+	record := wire.ReadDelivery(c.Call.Args)
 	e.Source, e.Offset = record.Source, record.Offset
 	if u.env.Peers != nil {
 		e.Arrival = c.Call.Time(u.env.Now).UnixNano() // 0 in a journal from before release 1.6.0

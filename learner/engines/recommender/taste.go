@@ -7,7 +7,6 @@ import (
 
 	"github.com/jubatus/jubatus-go/learner/features/fv"
 	"github.com/jubatus/jubatus-go/learner/kernels/topk"
-	"github.com/jubatus/jubatus-go/learner/kernels/topk/selection"
 )
 
 // taste derives a user's further items from the most similar users (user-based collaborative
@@ -109,7 +108,7 @@ func (t *taste) recommend(size int, f filter) []recommendation {
 			t.cast(v.item, weight, v.rating)
 		}
 	})
-	best := selection.New(size, t.compare, nil)
+	best := topk.NewFirst(size, t.compare, nil)
 	for _, item := range t.voted {
 		if sum := t.votes[item].sum; sum > 0 && admitted(item) {
 			best.Add(recommendation{item, sum / total / math.Pow(float64(t.rows.Frequency(item)), rarity)})

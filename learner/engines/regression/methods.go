@@ -14,7 +14,6 @@ import (
 	"github.com/jubatus/jubatus-go/learner/supervised/adaptive/neural"
 	"github.com/jubatus/jubatus-go/learner/supervised/instances"
 	"github.com/jubatus/jubatus-go/learner/supervised/linear"
-	"github.com/jubatus/jubatus-go/learner/supervised/linear/confidence"
 )
 
 // scratch is memory that training and estimating reuse.
@@ -91,7 +90,7 @@ func readLinear(r *rule, parameter *config.Value, env engine.Env) (method, error
 		rate:        float64(rate),
 		c:           float64(regularization),
 		sensitivity: float64(sensitivity),
-		confident:   confidence.NewConstants(regularization),
+		confident:   linear.NewConfidence(regularization),
 	}
 	switch {
 	case math.IsInf(s.rate, 0):

@@ -5,7 +5,6 @@ import (
 
 	"github.com/jubatus/jubatus-go/learner/features/fv"
 	"github.com/jubatus/jubatus-go/learner/supervised/linear"
-	"github.com/jubatus/jubatus-go/learner/supervised/linear/confidence"
 )
 
 // rule is how a linear method learns from an example. What all linear methods
@@ -46,7 +45,7 @@ type settings struct {
 	rate        float64 // of learning
 	c           float64 // the regularization weight
 	sensitivity float64 // the largest error of an estimate that changes nothing
-	confident   confidence.Constants
+	confident   linear.Confidence
 }
 
 // example is a vector to learn from and its current estimate.
@@ -68,9 +67,9 @@ func (x *example) variance() float64 {
 
 // change is how the weights change for an example.
 type change struct {
-	tau       float64           // for rules without variances: how far the weights move along the vector
-	confident confidence.Update // for rules with variances, in the example's direction
-	skipped   bool              // whether the step would be extreme
+	tau       float64       // for rules without variances: how far the weights move along the vector
+	confident linear.Update // for rules with variances, in the example's direction
+	skipped   bool          // whether the step would be extreme
 }
 
 // perceptron moves the weights by a fraction of every error (Rosenblatt 1958).
@@ -125,19 +124,19 @@ const tiny = 1e-24
 // weight less the smaller its variance is. Package confidence has the formulas
 // and names the papers.
 var (
-	cw = confident(func(s *settings, x *example, _ float64) confidence.Update {
+	cw = confident(func(s *settings, x *example, _ float64) linear.Update {
 		u, _ := s.confident.CW(-math.Abs(x.off), x.variance())
 		return u
 	})
-	arow = confident(func(s *settings, x *example, loss float64) confidence.Update {
+	arow = confident(func(s *settings, x *example, loss float64) linear.Update {
 		return s.confident.AROW(loss, x.variance())
 	})
-	nherd = confident(func(s *settings, x *example, loss float64) confidence.Update {
+	nherd = confident(func(s *settings, x *example, loss float64) linear.Update {
 		return s.confident.NHERD(loss, x.variance())
 	})
 )
 
-func confident(update func(s *settings, x *example, loss float64) confidence.Update) rule {
+func confident(update func(s *settings, x *example, loss float64) linear.Update) rule {
 	return rule{
 		regularized: true, variances: true,
 		learn: func(s *settings, x example) (change, bool) {

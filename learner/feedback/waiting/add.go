@@ -6,8 +6,8 @@ import (
 	"sync"
 
 	"github.com/jubatus/jubatus-go/internal/wait"
+	"github.com/jubatus/jubatus-go/rpc/wire"
 	"github.com/jubatus/jubatus-go/rpc/wire/attemptid"
-	"github.com/jubatus/jubatus-go/rpc/wire/issuer"
 )
 
 // This file adds new entries. Those that arrive while the store is busy form a group, which the first of their callers
@@ -56,7 +56,7 @@ func (s *Store) addGroup(g *group) {
 // The other callers may read it when it is stored.
 type group struct {
 	entries []entry
-	server  issuer.Server // for their ids
+	server  wire.Issuer // for their ids
 	stored  sync.WaitGroup
 }
 

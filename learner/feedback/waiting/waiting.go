@@ -17,7 +17,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/engine/config"
 	"github.com/jubatus/jubatus-go/rpc/outcome"
-	"github.com/jubatus/jubatus-go/rpc/wire/issuer"
+	"github.com/jubatus/jubatus-go/rpc/wire"
 )
 
 // Member is the member of configurations that says for how many seconds predictions wait.
@@ -78,7 +78,7 @@ type Store struct {
 
 	mu        sync.Mutex
 	aligned   time.Time // when the times of the entries last agreed with the wall clock, or zero; see now
-	server    issuer.Server
+	server    wire.Issuer
 	shelf     // of the entries whose ids the store has issued
 	inherited shelf
 	copies    shelf // of a challenger: its answers to the predictions of the current model
@@ -110,7 +110,7 @@ func (l *losses) add(n int, overdue bool) {
 // New returns an empty store. Its ids begin with the name of the server, such as 10.0.0.1_9199. With keeps, the
 // store drops nothing by itself: the caller must call Expired after each Add.
 func New(server string, now func() time.Time, timeout time.Duration, keeps bool) *Store {
-	s := &Store{server: issuer.Server{Address: server}, clock: now, timeout: timeout, keeps: keeps, added: make(chan struct{}, 1)}
+	s := &Store{server: wire.Issuer{Address: server}, clock: now, timeout: timeout, keeps: keeps, added: make(chan struct{}, 1)}
 	s.inherited.disk.indexed = true
 	s.copies.disk.indexed = true
 	s.late.labels.disk.indexed = true
@@ -129,7 +129,7 @@ func (s *Store) shelves() []*shelf {
 
 // Key is the part of an id that a store reads. The server's name does not matter, since a server may restart
 // with another address. No entry has the zero key.
-type Key [issuer.KeyLength / 2]byte
+type Key [wire.PredictionKeyLength / 2]byte
 
 func (k Key) position() int64 { return int64(binary.BigEndian.Uint64(k[:])) }
 
@@ -138,7 +138,7 @@ func (k Key) secret() uint64 { return binary.BigEndian.Uint64(k[8:]) }
 
 // KeyOf returns the key of an id, which is zero if that is not valid.
 func KeyOf(id string) (k Key) {
-	if text := issuer.Key(id); len(text) == 2*len(k) {
+	if text := wire.PredictionKey(id); len(text) == 2*len(k) {
 		if _, err := hex.Decode(k[:], []byte(text)); err == nil {
 			return k
 		}
@@ -253,7 +253,7 @@ func (s *Store) Peek(id string) (Entry, bool) {
 const copyPrefix = "copy-"
 
 // CopyID returns the id under which a store finds the entry that Copy has added for another id.
-func CopyID(id string) string { return copyPrefix + issuer.Key(id) }
+func CopyID(id string) string { return copyPrefix + wire.PredictionKey(id) }
 
 // Copy keeps this model's answer to a prediction that another model has made with an id.
 func (s *Store) Copy(id string, e Entry) {

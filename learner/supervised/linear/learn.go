@@ -4,7 +4,6 @@ import (
 	"math"
 
 	"github.com/jubatus/jubatus-go/learner/features/fv"
-	"github.com/jubatus/jubatus-go/learner/supervised/linear/confidence"
 )
 
 // The arguments of a training step are a vector v, its scores s, its right
@@ -68,7 +67,7 @@ func (w *weights) variance(l Label) float64 {
 
 // Learn applies u: it moves the weights of y in a direction, 1 or -1, and those
 // of r in the opposite direction, and shrinks their variances.
-func (t *Linear) Learn(v *fv.Vector, s *Scores, y, r Label, direction float64, u confidence.Update) {
+func (t *Linear) Learn(v *fv.Vector, s *Scores, y, r Label, direction float64, u Update) {
 	if !u.Within(moderate) && t.skip(v, func(x float64) float64 { return u.Step(1, x) + 0*u.Shrink(1, x) }) {
 		return
 	}
@@ -122,7 +121,7 @@ func (t *Linear) add(n number, l Label, x float64) {
 }
 
 // learn changes a weight and its variance.
-func (t *Linear) learn(n number, l Label, direction, x float64, u *confidence.Update) {
+func (t *Linear) learn(n number, l Label, direction, x float64, u *Update) {
 	f := t.features.at(n)
 	if t.options.Shared {
 		v, ok := f.get(l)

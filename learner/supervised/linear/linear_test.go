@@ -13,7 +13,6 @@ import (
 
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/features/fv"
-	"github.com/jubatus/jubatus-go/learner/supervised/linear/confidence"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -182,8 +181,8 @@ func train(rt *rapid.T, table *Linear, n *naive, confident bool, y, r string) {
 }
 
 // quarter moves weights of variance 1 by 1, and takes a quarter off it.
-var quarter = func() confidence.Update {
-	c := confidence.NewConstants(1)
+var quarter = func() Update {
+	c := NewConfidence(1)
 	return c.AROW(4, 3)
 }()
 

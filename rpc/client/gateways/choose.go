@@ -9,7 +9,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/rpc"
-	"github.com/jubatus/jubatus-go/rpc/wire/standing"
+	"github.com/jubatus/jubatus-go/rpc/wire"
 )
 
 // errIsolated ends a retry or hedge for which only isolated gateways are left, although a better one answers.
@@ -36,7 +36,7 @@ func (c *Client) best(excluded []*gateway, preferred *gateway) *gateway {
 	var best *gateway
 	for i := range c.all {
 		g := c.all[(c.next+i)%len(c.all)]
-		if g.health.state(now) == down || g.health.level(now) != standing.Good {
+		if g.health.state(now) == down || g.health.level(now) != wire.Ready {
 			g.wanted = true
 		}
 		if !slices.Contains(excluded, g) && (best == nil || compare(g, best, now) < 0) {
@@ -70,7 +70,7 @@ func compareHealth(a, b *gateway, now time.Time) int {
 func (c *Client) shouldLeave(g *gateway) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if g.health.report == standing.Good {
+	if g.health.report == wire.Ready {
 		return false
 	}
 
@@ -199,7 +199,7 @@ func (s *search) pause() time.Duration {
 
 // bars reports whether a gateway is isolated, while a better one has merely failed the call or is slow.
 func (s *search) bars(g *gateway) bool {
-	return g.health.report >= standing.Isolated && anyBetter(s.tried, g)
+	return g.health.report >= wire.Isolated && anyBetter(s.tried, g)
 }
 
 // hopesForBetter reports whether the search may still find a gateway with a better standing than g.

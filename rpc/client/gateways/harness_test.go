@@ -14,7 +14,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
-	"github.com/jubatus/jubatus-go/rpc/wire/standing"
+	"github.com/jubatus/jubatus-go/rpc/wire"
 )
 
 // fault is what is wrong with a gateway. The zero value is a healthy one.
@@ -24,7 +24,7 @@ type fault struct {
 	blackHole bool          // connecting hangs
 	delay     time.Duration // of calls, but not of pings
 	err       error         // of calls
-	level     standing.Level
+	level     wire.Readiness
 }
 
 // cluster is three simulated gateways and their client. The first call goes to the first gateway.
@@ -108,7 +108,7 @@ func (c *cluster) set(i int, f fault) {
 		s.HandleUnbounded("call", func(ctx context.Context, r *rpc.Request, out []byte) ([]byte, error) {
 			return mpack.AppendNil(out), c.execute(ctx, i, r.Params)
 		})
-		s.HandleProbe(standing.Method, func(context.Context) uint64 { return uint64(c.fault(i).level) })
+		s.HandleProbe(wire.MethodReadiness, func(context.Context) uint64 { return uint64(c.fault(i).level) })
 		go s.Serve(&freezingListener{nettest.Listen(c.T, i+1), func() bool { return c.fault(i).frozen }})
 		c.servers[i] = s
 	}

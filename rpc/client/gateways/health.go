@@ -6,7 +6,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/outcome"
-	"github.com/jubatus/jubatus-go/rpc/wire/standing"
+	"github.com/jubatus/jubatus-go/rpc/wire"
 )
 
 const (
@@ -49,7 +49,7 @@ type health struct {
 	lost         bool      // a call or ping has ended without an answer since then
 	penaltyUntil time.Time
 
-	report   standing.Level // its last answer to a ping
+	report   wire.Readiness // its last answer to a ping
 	reported time.Time
 
 	pinging bool
@@ -73,9 +73,9 @@ func (h *health) hasReport(now time.Time) bool {
 }
 
 // level returns the gateway's standing. Without a recent report, it is Good, so that the gateway is asked.
-func (h *health) level(now time.Time) standing.Level {
+func (h *health) level(now time.Time) wire.Readiness {
 	if !h.hasReport(now) {
-		return standing.Good
+		return wire.Ready
 	}
 	return h.report
 }
@@ -87,7 +87,7 @@ func (h *health) unreachable(now time.Time) bool {
 
 // sound reports whether the gateway answers its pings, and with a good standing.
 func (h *health) sound(now time.Time) bool {
-	return h.report == standing.Good && !h.unreachable(now)
+	return h.report == wire.Ready && !h.unreachable(now)
 }
 
 // silence returns for how long the gateway has ignored pings.

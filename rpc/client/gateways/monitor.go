@@ -9,7 +9,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
-	"github.com/jubatus/jubatus-go/rpc/wire/standing"
+	"github.com/jubatus/jubatus-go/rpc/wire"
 )
 
 // pingLimit is how long a ping may take. The next one then uses a new connection.
@@ -89,7 +89,7 @@ func (c *Client) askStanding(ctx context.Context, g *gateway) (result []byte, re
 		defer cancel()
 	}
 
-	result, err = conn.Call(ctx, standing.Method, mpack.AppendArrayHeader(nil, 0))
+	result, err = conn.Call(ctx, wire.MethodReadiness, mpack.AppendArrayHeader(nil, 0))
 	if reused && isDead(err) {
 		c.mu.Lock()
 		defer c.mu.Unlock()
@@ -99,13 +99,13 @@ func (c *Client) askStanding(ctx context.Context, g *gateway) (result []byte, re
 }
 
 // levelOf decodes the result of a ping. The original's programs lack the method, so they return none.
-func levelOf(result []byte) standing.Level {
+func levelOf(result []byte) wire.Readiness {
 	r := mpack.NewReader(result)
 	level, err := r.Uint64()
 	if err != nil {
-		return standing.Good
+		return wire.Ready
 	}
-	return min(standing.Level(level), standing.Alone)
+	return min(wire.Readiness(level), wire.Alone)
 }
 
 // abandon closes the connections on which calls wait for a silent gateway. If no other gateway answers either,

@@ -7,12 +7,12 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/rpc/outcome"
-	"github.com/jubatus/jubatus-go/rpc/wire/standing"
+	"github.com/jubatus/jubatus-go/rpc/wire"
 )
 
 var (
-	isolated = fault{level: standing.Isolated}
-	unready  = fault{level: standing.Unready}
+	isolated = fault{level: wire.Isolated}
+	unready  = fault{level: wire.Unready}
 )
 
 // New, idle and busy clients use only the best gateways that answer, without any delay.

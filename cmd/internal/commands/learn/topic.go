@@ -12,7 +12,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/cli/connect"
-	"github.com/jubatus/jubatus-go/cmd/internal/cli/display/progress"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/display"
 	"github.com/jubatus/jubatus-go/cmd/internal/cli/retry"
 	"github.com/jubatus/jubatus-go/cmd/internal/dataset"
 	"github.com/jubatus/jubatus-go/cmd/internal/dataset/table"
@@ -23,7 +23,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/client"
 	"github.com/jubatus/jubatus-go/rpc/datum"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
-	"github.com/jubatus/jubatus-go/rpc/wire/delivery"
+	"github.com/jubatus/jubatus-go/rpc/wire"
 	"github.com/jubatus/jubatus-go/rpc/wire/positions"
 )
 
@@ -45,7 +45,7 @@ func (r *run) consume(c *cli.Context, server connect.Server) error {
 	}
 	r.topic.DefaultGroup("learn", cmp.Or(r.name, r.addr))
 	t := &trainer{run: r, server: server}
-	err := r.topic.Consume(r.reading, t, progress.NewLine(r.diag))
+	err := r.topic.Consume(r.reading, t, display.NewLine(r.diag))
 	if t.model != nil {
 		t.model.Close()
 	}
@@ -199,10 +199,10 @@ func (t *trainer) sendRatings(ctx context.Context, r *positions.Request) error {
 	p := t.model.Pipeline()
 	var d datum.Datum
 	for i, rating := range t.rated {
-		var record delivery.Record
+		var record wire.Delivery
 		if r != nil {
 			step := r.Steps[i]
-			record = delivery.Record{Source: r.Ranges[step.Range].Source, Offset: uint64(step.Offset)}
+			record = wire.Delivery{Source: r.Ranges[step.Range].Source, Offset: uint64(step.Offset)}
 		}
 		d.Reset()
 		d.AddNum(rating.Item, rating.Value)

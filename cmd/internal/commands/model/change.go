@@ -23,7 +23,6 @@ import (
 	"github.com/jubatus/jubatus-go/learner/disk/durable"
 	"github.com/jubatus/jubatus-go/learner/disk/newmodel"
 	"github.com/jubatus/jubatus-go/learner/engine/config"
-	"github.com/jubatus/jubatus-go/learner/engine/config/mecabopt"
 )
 
 // check is like configs.Check for the text of a file.
@@ -37,7 +36,7 @@ func check(typ string, text []byte, file string) (*config.Value, error) {
 
 // warnOfIgnored prints a warning for the options of a configuration that servers ignore.
 func (r *run) warnOfIgnored(text []byte) {
-	for _, warning := range mecabopt.Warnings(text) {
+	for _, warning := range config.MecabWarnings(text) {
 		fmt.Fprintln(r.cli.App.ErrWriter, "warning: "+warning)
 	}
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/jubatus/jubatus-go/coord/records/wanted"
 	"github.com/jubatus/jubatus-go/learner/backup"
 	"github.com/jubatus/jubatus-go/learner/engine/config"
-	"github.com/jubatus/jubatus-go/learner/engine/config/difference"
 	"github.com/jubatus/jubatus-go/rpc/wire/positions"
 )
 
@@ -121,7 +120,7 @@ func (c current) rollBack(to target, o *rollbackOptions) (report string, err err
 func changedKeys(t replace.Target) string {
 	present, _ := config.Parse([]byte(t.Config)) // a damaged one differs in all keys
 	earlier, _ := config.Parse([]byte(t.Restart))
-	return display.Some(difference.Paths(present, earlier))
+	return display.Some(config.DifferentPaths(present, earlier))
 }
 
 // reconfiguration returns the warning for a rollback that changes the configuration.

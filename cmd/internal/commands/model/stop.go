@@ -13,7 +13,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord/records/versions"
 	"github.com/jubatus/jubatus-go/coord/records/wanted"
 	"github.com/jubatus/jubatus-go/learner/backup"
-	"github.com/jubatus/jubatus-go/rpc/wire/issuer"
+	"github.com/jubatus/jubatus-go/rpc/wire"
 )
 
 // This file ends a trial.
@@ -114,7 +114,7 @@ func (r *run) handOver(challenger recorded) error {
 		}
 		for _, server := range o.Active() {
 			c := r.network.Client(server.Addr(), handOverLimit)
-			_, failed := c.CallArgs(r.ctx, issuer.MethodHandOver, challenger.cluster, wanted.Rival(challenger.cluster))
+			_, failed := c.CallArgs(r.ctx, wire.MethodHandOver, challenger.cluster, wanted.Rival(challenger.cluster))
 			c.Close()
 			err = errors.Join(err, failed)
 		}

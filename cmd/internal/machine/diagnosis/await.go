@@ -11,7 +11,6 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/fleet"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/records/wanted"
-	"github.com/jubatus/jubatus-go/coord/watching"
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/backup"
@@ -50,7 +49,7 @@ func (w Waiter) Until(ctx context.Context, subject string, look func(thorough bo
 
 // until is like Until, and also looks again when the servers of a cluster change. look sets that once it is known.
 func (w Waiter) until(ctx context.Context, subject string, cluster *backup.Cluster, look func(thorough bool) (string, error)) error {
-	watches := watching.New(ctx, w.Coordinator)
+	watches := coord.NewWatches(ctx, w.Coordinator)
 	defer watches.Close()
 	pause := awaitPeriod
 

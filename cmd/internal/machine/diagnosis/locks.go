@@ -9,7 +9,6 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/ensemble"
 	"github.com/jubatus/jubatus-go/coord/records/wanted"
-	"github.com/jubatus/jubatus-go/coord/snapshot"
 	"github.com/jubatus/jubatus-go/internal/shell"
 )
 
@@ -22,7 +21,7 @@ func lockProblems(ctx context.Context, c coord.Coordinator) (problems []ensemble
 	if err != nil {
 		return nil, err
 	}
-	tree, err := snapshot.Take(ctx, c, []string{coord.Actors, sequenceKeys}, nil)
+	tree, err := coord.Snapshot(ctx, c, []string{coord.Actors, sequenceKeys}, nil)
 	if err != nil {
 		return nil, err
 	}

@@ -14,7 +14,6 @@ import (
 	"github.com/jubatus/jubatus-go/coord/records/health"
 	"github.com/jubatus/jubatus-go/coord/records/manifest"
 	"github.com/jubatus/jubatus-go/coord/records/wanted"
-	"github.com/jubatus/jubatus-go/coord/snapshot"
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/backup"
 	"github.com/jubatus/jubatus-go/visor"
@@ -86,7 +85,7 @@ func Observe(ctx context.Context, c coord.Coordinator, network Network, name str
 
 	tree := c
 	if name == "" {
-		if tree, err = snapshot.Take(listing, c, []string{coord.Actors, coord.Proxies}, nil); err != nil {
+		if tree, err = coord.Snapshot(listing, c, []string{coord.Actors, coord.Proxies}, nil); err != nil {
 			return nil, err
 		}
 	}

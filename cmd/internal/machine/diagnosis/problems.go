@@ -8,7 +8,6 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/ensemble"
 	"github.com/jubatus/jubatus-go/coord/records/wanted"
-	"github.com/jubatus/jubatus-go/coord/snapshot"
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
@@ -61,7 +60,7 @@ func Problems(ctx context.Context, c coord.Coordinator, network Network) ([]ense
 func addConfigs(ctx context.Context, c coord.Coordinator, clusters []Observation) error {
 	ctx, cancel := context.WithTimeout(ctx, recordLimit)
 	defer cancel()
-	tree, err := snapshot.Take(ctx, c, []string{coord.Configs}, nil)
+	tree, err := coord.Snapshot(ctx, c, []string{coord.Configs}, nil)
 	if err != nil {
 		return err
 	}

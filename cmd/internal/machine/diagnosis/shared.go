@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/wait/waitlock"
+	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
 // sharedFor is how long the result of a look serves further viewers. It is less than the time between two looks of one.
@@ -12,7 +12,7 @@ const sharedFor = 1500 * time.Millisecond
 
 // Shared is a look at the cluster that all viewers of a process share. The zero value has no result yet.
 type Shared[T any] struct {
-	mu      waitlock.Mutex // held during a look
+	mu      wait.Mutex // held during a look
 	value   T
 	err     error
 	expires time.Time

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/coord/snapshot"
 )
 
 // RequestLimit is how long a command waits for one answer.
@@ -52,9 +51,9 @@ func (b Bounded) List(ctx context.Context, path string, known func(string) bool)
 	return bounded(ctx, func(ctx context.Context) ([]coord.Child, error) { return b.Coordinator.List(ctx, path, known) })
 }
 
-// ReadTrees implements snapshot.Reader.
+// ReadTrees implements coord.TreeReader.
 func (b Bounded) ReadTrees(ctx context.Context, withData, namesOnly []string) (map[string]coord.Node, error) {
 	return bounded(ctx, func(ctx context.Context) (map[string]coord.Node, error) {
-		return snapshot.ReadTrees(ctx, b.Coordinator, withData, namesOnly)
+		return coord.ReadTrees(ctx, b.Coordinator, withData, namesOnly)
 	})
 }

@@ -24,7 +24,6 @@ import (
 	"github.com/jubatus/jubatus-go/coord/records/wanted"
 	"github.com/jubatus/jubatus-go/internal/clock"
 	"github.com/jubatus/jubatus-go/internal/wait"
-	"github.com/jubatus/jubatus-go/internal/wait/waitlock"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
@@ -45,9 +44,9 @@ type Agent struct {
 // history is the state of one history on this machine.
 type history struct {
 	versions.Archiver
-	replicating waitlock.Mutex // held while versions are copied to this machine, handed over or erased
-	spreading   atomic.Uint64  // the number of the version that is being added and copied, or 0
-	undone      atomic.Int64   // when a replaced model was last kept, in nanoseconds since 1970
+	replicating wait.Mutex    // held while versions are copied to this machine, handed over or erased
+	spreading   atomic.Uint64 // the number of the version that is being added and copied, or 0
+	undone      atomic.Int64  // when a replaced model was last kept, in nanoseconds since 1970
 
 	last kept // guarded by the archiver's turn
 }

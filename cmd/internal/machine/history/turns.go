@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/wait/waitlock"
+	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
 const (
@@ -18,7 +18,7 @@ const (
 // turns lets the regular steps that change the record of wanted models run one after another. Many models are often due
 // together. If each of their steps then had to be repeated after the write of every other, etcd would be overloaded.
 type turns struct {
-	held    waitlock.Mutex
+	held    wait.Mutex
 	running atomic.Int64 // the step that has the turn, and those that have exceeded their limits
 }
 

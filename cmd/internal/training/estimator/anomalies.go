@@ -14,7 +14,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engines/anomaly/tails"
 	"github.com/jubatus/jubatus-go/rpc/client"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
-	"github.com/jubatus/jubatus-go/rpc/wire/scoring"
+	"github.com/jubatus/jubatus-go/rpc/wire"
 )
 
 // Scoring is how Answers asks an anomaly detector.
@@ -60,7 +60,7 @@ func (m *Model) DetectorStatus(ctx context.Context) (s DetectorStatus, err error
 // Add trains an anomaly detector with an example. It returns the score that it had before, or NaN if it has no value to learn, and on
 // request the reason for an alarm.
 func (m *Model) Add(ctx context.Context, x *examples.Example, explain bool) (Answer, error) {
-	result, err := m.detector(scoring.Options{Since: m.Scoring.since}).Add(ctx, x.Data())
+	result, err := m.detector(wire.Scoring{Since: m.Scoring.since}).Add(ctx, x.Data())
 	if isUnknown(err) {
 		return Answer{Value: math.NaN()}, nil
 	}
@@ -211,16 +211,16 @@ func (m *Model) scores(ctx context.Context, batch []examples.Example) ([]Answer,
 // scoreAlone scores a row without comparing it with the last one that the model has learned.
 func (m *Model) scoreAlone(ctx context.Context, x *examples.Example) (Answer, error) {
 	row := m.backdated(x.Data())
-	score, err := m.detector(scoring.Options{Alone: true}).CalcScore(ctx, row)
+	score, err := m.detector(wire.Scoring{Alone: true}).CalcScore(ctx, row)
 	if err != nil || !m.Scoring.Explain || !m.Scoring.IsAlarm(score) {
 		return Answer{Value: score}, err
 	}
 	return m.explain(ctx, row, true)
 }
 
-// explain returns the score of a row and its reasons. alone is as in scoring.Options.
+// explain returns the score of a row and its reasons. alone is as in wire.Scoring.
 func (m *Model) explain(ctx context.Context, row client.Datum, alone bool) (Answer, error) {
-	explanation, err := m.detector(scoring.Options{Alone: alone, Threshold: m.Scoring.Threshold}).Explain(ctx, row)
+	explanation, err := m.detector(wire.Scoring{Alone: alone, Threshold: m.Scoring.Threshold}).Explain(ctx, row)
 	if err != nil {
 		return Answer{}, fmt.Errorf("explain the score: %w", err)
 	}
@@ -281,8 +281,8 @@ func (m *Model) backdated(d client.Datum) client.Datum {
 }
 
 // detector returns a client whose calls have some options.
-func (m *Model) detector(options scoring.Options) client.Anomaly {
-	if options == (scoring.Options{}) {
+func (m *Model) detector(options wire.Scoring) client.Anomaly {
+	if options == (wire.Scoring{}) {
 		return m.Anomaly(m.name)
 	}
 	return client.New(withOptions{m.Transport(), options}).Anomaly(m.name)
@@ -291,7 +291,7 @@ func (m *Model) detector(options scoring.Options) client.Anomaly {
 // withOptions is a transport that adds an argument to each call.
 type withOptions struct {
 	client.Transport
-	options scoring.Options
+	options wire.Scoring
 }
 
 func (t withOptions) Call(ctx context.Context, method string, params []byte, repeatable bool) ([]byte, error) {

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/jubatus/jubatus-go/learner/kernels/topk/selection"
+	"github.com/jubatus/jubatus-go/learner/kernels/topk"
 )
 
 // Query asks for the best items for a user.
@@ -96,7 +96,7 @@ func (t *Timeline) entriesOf(row Row, user uint32) (entries []entry) {
 
 // addPopular adds the n most popular of the other items to the candidates.
 func (s *Search) addPopular(n int) {
-	best := selection.New(n, s.comparePopularity, nil)
+	best := topk.NewFirst(n, s.comparePopularity, nil)
 	for item := range uint32(len(s.items.list)) {
 		if s.items.list[item].likes > 0 && s.candidates.find(item) == nil {
 			best.Add(item)
@@ -119,7 +119,7 @@ func utilityOf(c *choice) float64 { return c.utility }
 
 // best returns the n admitted choices with the highest values.
 func (s *Search) best(n int, value func(*choice) float64, admitted func(*choice) bool) []*choice {
-	best := selection.New(n, func(a, b *choice) int {
+	best := topk.NewFirst(n, func(a, b *choice) int {
 		if order := cmp.Compare(value(b), value(a)); order != 0 {
 			return order
 		}

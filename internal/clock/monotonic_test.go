@@ -1,4 +1,4 @@
-package monotonic
+package clock
 
 import (
 	"testing"
@@ -11,10 +11,10 @@ import (
 func TestSettingTheClockChangesNoDifference(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var clock clocktest.Clock
-		before := Nanos(clock.Now())
+		before := Monotonic(clock.Now())
 		clock.Set(-time.Hour)
 		time.Sleep(time.Second)
-		if got := time.Duration(Nanos(clock.Now()) - before); got != time.Second {
+		if got := time.Duration(Monotonic(clock.Now()) - before); got != time.Second {
 			t.Errorf("%v have passed, want 1s", got)
 		}
 	})

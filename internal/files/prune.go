@@ -1,5 +1,4 @@
-// Package retention limits the copies of a model that routine work sets aside, so that they do not fill the disk.
-package retention
+package files
 
 import (
 	"errors"
@@ -10,11 +9,13 @@ import (
 	"strings"
 )
 
-// Suffix marks the name of a copy that later ones may displace. Copies without it stay until the user deletes them.
-const Suffix = ".previous"
+// This file limits the copies of a model that routine work sets aside, so that they do not fill the disk.
 
-// Rule tells the user for how long such a copy is kept.
-const Rule = "until there are two later copies, of which one has at least half its size"
+// PreviousSuffix marks the name of a copy that later ones may displace. Copies without it stay until the user deletes them.
+const PreviousSuffix = ".previous"
+
+// PruneRule tells the user for how long such a copy is kept.
+const PruneRule = "until there are two later copies, of which one has at least half its size"
 
 const (
 	latest = 2 // the number of copies that stay regardless of their size

@@ -1,5 +1,4 @@
-// Package progress shows in a terminal how much of a task is done.
-package progress
+package display
 
 import (
 	"fmt"
@@ -12,8 +11,8 @@ import (
 )
 
 const (
-	width = 30
-	pause = 100 * time.Millisecond // between two states that are shown
+	barWidth = 30
+	pause    = 100 * time.Millisecond // between two states that are shown
 )
 
 // Bar is a progress bar. If the output is not a terminal, only End writes
@@ -26,8 +25,8 @@ type Bar struct {
 	drawn       time.Time
 }
 
-// New shows a bar for a number of steps, or only their count if it is 0.
-func New(out io.Writer, what string, whole int) *Bar {
+// NewBar shows a bar for a number of steps, or only their count if it is 0.
+func NewBar(out io.Writer, what string, whole int) *Bar {
 	b := &Bar{out: out, what: what, whole: whole, live: IsTerminal(out)}
 	b.Set(0)
 	return b
@@ -36,7 +35,7 @@ func New(out io.Writer, what string, whole int) *Bar {
 // Bars returns a function that shows a bar, and returns its Set and Clear.
 func Bars(out io.Writer) func(what string, whole int) (func(int), func()) {
 	return func(what string, whole int) (func(int), func()) {
-		b := New(out, what, whole)
+		b := NewBar(out, what, whole)
 		return b.Set, b.Clear
 	}
 }
@@ -76,14 +75,14 @@ func (b *Bar) String() string {
 		return fmt.Sprintf("%s: %d", b.what, b.done)
 	}
 	// The number of steps may be an estimate.
-	full := min(b.done*width/b.whole, width)
+	full := min(b.done*barWidth/b.whole, barWidth)
 	return fmt.Sprintf("%s [%s%s] %d of %d", b.what,
-		strings.Repeat("#", full), strings.Repeat(".", width-full), b.done, max(b.whole, b.done))
+		strings.Repeat("#", full), strings.Repeat(".", barWidth-full), b.done, max(b.whole, b.done))
 }
 
-// Writer returns where to write lines that depend on how long a task takes: to out if that is a
+// TerminalOnly returns where to write lines that depend on how long a task takes: to out if that is a
 // terminal, and otherwise nowhere.
-func Writer(out io.Writer) io.Writer {
+func TerminalOnly(out io.Writer) io.Writer {
 	if IsTerminal(out) {
 		return out
 	}

@@ -1,4 +1,4 @@
-package retention
+package files
 
 import (
 	"fmt"
@@ -14,19 +14,19 @@ func remaining(t *testing.T, sizes ...int64) (left []int64) {
 	t.Helper()
 	prefix := filepath.Join(t.TempDir(), "model[1].")
 	for i, size := range sizes {
-		dir := fmt.Sprintf("%s%03d%s", prefix, i, Suffix)
+		dir := fmt.Sprintf("%s%03d%s", prefix, i, PreviousSuffix)
 		if err := os.MkdirAll(filepath.Join(dir, "inner"), 0o700); err != nil {
 			t.Fatal(err)
 		}
 		if err := os.WriteFile(filepath.Join(dir, "inner", "data"), make([]byte, size), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if err := Prune(Copies(prefix, Suffix), DirSize); err != nil {
+		if err := Prune(Copies(prefix, PreviousSuffix), DirSize); err != nil {
 			t.Fatal(err)
 		}
 	}
 
-	for _, path := range Copies(prefix, Suffix) {
+	for _, path := range Copies(prefix, PreviousSuffix) {
 		left = append(left, DirSize(path))
 	}
 	return left

@@ -1,4 +1,4 @@
-package issuer
+package wire
 
 import (
 	"strings"
@@ -11,14 +11,14 @@ func FuzzID(f *testing.F) {
 	f.Add("fd00::1_9199", "A", "")
 	f.Add("", "-.", ".-")
 	f.Fuzz(func(t *testing.T, address, member, key string) {
-		want := Server{address, member}
+		want := Issuer{address, member}
 		id := want.ID(key)
-		got, ok := Of(id)
+		got, ok := IssuerOf(id)
 		if address == "" || strings.ContainsAny(member+key, "-.") {
 			return
 		}
-		if !ok || got != want || Key(id) != key {
-			t.Errorf("%q has the issuer %v, %t, and the key %q", id, got, ok, Key(id))
+		if !ok || got != want || PredictionKey(id) != key {
+			t.Errorf("%q has the issuer %v, %t, and the key %q", id, got, ok, PredictionKey(id))
 		}
 		if released := id[:strings.LastIndexByte(id, '-')]; released != address {
 			t.Errorf("a released proxy sends %q to %q", id, released)

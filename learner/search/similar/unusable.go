@@ -1,6 +1,4 @@
-// Package unusable removes numbers such as NaN from loaded models. The original and
-// early releases accepted them in calls, and saved them.
-package unusable
+package similar
 
 import (
 	"bytes"
@@ -9,13 +7,15 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine/finite"
 	"github.com/jubatus/jubatus-go/learner/features/fv"
 	"github.com/jubatus/jubatus-go/learner/search/index/signature"
-	"github.com/jubatus/jubatus-go/learner/search/similar"
 )
 
-// Values removes unusable values from the original features of rows. It removes each
+// This file removes numbers such as NaN from loaded models. The original and
+// early releases accepted them in calls, and saved them.
+
+// DropUnusableValues removes unusable values from the original features of rows. It removes each
 // affected row and stores the rest of it again, so that its hash and its norm are
 // computed again.
-func Values(x *similar.Index, remove func(id []byte), store func(id []byte, v *fv.Vector) error) (dropped []string) {
+func DropUnusableValues(x *Index, remove func(id []byte), store func(id []byte, v *fv.Vector) error) (dropped []string) {
 	var row, rest fv.Vector
 	for _, name := range x.OriginalIDs() {
 		id := []byte(name)
@@ -40,9 +40,9 @@ func Values(x *similar.Index, remove func(id []byte), store func(id []byte, v *f
 	return dropped
 }
 
-// Rows removes the rows whose distance from the origin is not finite. It is for rows
+// DropUnusableRows removes the rows whose distance from the origin is not finite. It is for rows
 // without original features, from which a single value cannot be removed.
-func Rows(rows similar.Rows, remove func(id []byte)) (dropped []string) {
+func DropUnusableRows(rows Rows, remove func(id []byte)) (dropped []string) {
 	var origin signature.Query
 	rows.Hash(&fv.Vector{}, &origin)
 	var ids [][]byte

@@ -1,4 +1,4 @@
-package mecabopt
+package config
 
 import (
 	"fmt"
@@ -17,17 +17,17 @@ func TestWarnings(t *testing.T) {
 		"-d dic/mecab-ipadic-neologd", "-d/dic/unidic", "--dicdir=/ipadic/juman", "--dicdir naist-jdic", "-d",
 		"-d ipadic -d unidic", "-Owakati -r my.rc", "--rcfile=my.rc", "-a", "-p", "-M 3", "-x unknown", "--eos-format= -a",
 	} {
-		if got := Warnings(configuration(arg, "words")); len(got) != 1 || !strings.Contains(got[0], arg) {
+		if got := MecabWarnings(configuration(arg, "words")); len(got) != 1 || !strings.Contains(got[0], arg) {
 			t.Errorf("%q: %q, want one warning", arg, got)
 		}
-		if got := Warnings(configuration(arg, "space")); got != nil {
+		if got := MecabWarnings(configuration(arg, "space")); got != nil {
 			t.Errorf("%q in an unused type: %q", arg, got)
 		}
 	}
 	for _, arg := range []string{
 		"", "-d /usr/lib64/mecab/dic/ipadic", "-d/dic/ipadic-utf8/", "--dicdir=mecab-ipadic-2.7.0-20070801", "-O wakati --dicdir ipadic",
 	} {
-		if got := Warnings(configuration(arg, "words")); got != nil {
+		if got := MecabWarnings(configuration(arg, "words")); got != nil {
 			t.Errorf("%q: %q, want no warning", arg, got)
 		}
 	}

@@ -1,4 +1,4 @@
-package progress
+package display
 
 import (
 	"strings"
@@ -8,7 +8,7 @@ import (
 // Without a terminal, there is only the final state.
 func TestBar(t *testing.T) {
 	var out strings.Builder
-	b := New(&out, "training", 3)
+	b := NewBar(&out, "training", 3)
 	b.Step()
 	b.Step()
 	if out.Len() > 0 {

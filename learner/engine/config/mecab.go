@@ -1,7 +1,4 @@
-// Package mecabopt finds options of MeCab in a configuration that change the original's features, but that
-// the built-in splitter ignores. They cause no error, because stored models contain their configuration
-// and must still open.
-package mecabopt
+package config
 
 import (
 	"bytes"
@@ -12,8 +9,12 @@ import (
 	"strings"
 )
 
-// Warnings returns a message for each string type that has such options and is used by a rule.
-func Warnings(configuration []byte) (warnings []string) {
+// This file finds options of MeCab in a configuration that change the original's features, but that
+// the built-in splitter ignores. They cause no error, because stored models contain their configuration
+// and must still open.
+
+// MecabWarnings returns a message for each string type that has such options and is used by a rule.
+func MecabWarnings(configuration []byte) (warnings []string) {
 	var c struct {
 		Converter struct {
 			Types map[string]struct{ Path, Arg string } `json:"string_types"`

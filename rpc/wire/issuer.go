@@ -1,33 +1,34 @@
-// Package issuer encodes the ids of predictions and choices, which name the server that keeps their data.
-//
-// An id is ADDRESS-KEY or ADDRESS-MEMBER.KEY. The address is all before the last hyphen.
-package issuer
+package wire
 
 import "strings"
+
+// This file encodes the ids of predictions and choices, which name the server that keeps their data.
+//
+// An id is ADDRESS-KEY or ADDRESS-MEMBER.KEY. The address is all before the last hyphen.
 
 // MethodHandOver makes a server pass the data of its ids to a server of another cluster of its type. Its arguments are
 // the names of both clusters.
 const MethodHandOver = "hand_over_predictions"
 
-// Server is the issuer of an id.
-type Server struct {
+// Issuer is the issuer of an id.
+type Issuer struct {
 	Address string // at the time of issue, such as 10.0.0.1_9199
 	Member  string // its id in the roster; empty unless it has a state directory in a cluster
 }
 
 // ID returns the id for a key, which has neither hyphens nor dots.
-func (s Server) ID(key string) string {
+func (s Issuer) ID(key string) string {
 	if s.Member == "" {
 		return s.Address + "-" + key
 	}
 	return s.Address + "-" + s.Member + "." + key
 }
 
-// Of returns the issuer of an id, or false if that names none.
-func Of(id string) (s Server, ok bool) {
+// IssuerOf returns the issuer of an id, or false if that names none.
+func IssuerOf(id string) (s Issuer, ok bool) {
 	i := strings.LastIndexByte(id, '-')
 	if i <= 0 {
-		return Server{}, false
+		return Issuer{}, false
 	}
 	if member, _, found := strings.Cut(id[i+1:], "."); found {
 		s.Member = member
@@ -36,8 +37,8 @@ func Of(id string) (s Server, ok bool) {
 	return s, true
 }
 
-// KeyLength is that of the keys which servers make.
-const KeyLength = 32
+// PredictionKeyLength is that of the keys which servers make.
+const PredictionKeyLength = 32
 
-// Key returns the key of an id.
-func Key(id string) string { return id[strings.LastIndexAny(id, "-.")+1:] }
+// PredictionKey returns the key of an id.
+func PredictionKey(id string) string { return id[strings.LastIndexAny(id, "-.")+1:] }

@@ -1,4 +1,4 @@
-package selection
+package topk
 
 import (
 	"cmp"
@@ -10,7 +10,7 @@ import (
 func TestFirstEqualsSorting(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
 	for size := range 100 {
-		first := New(size, cmp.Compare[int], nil)
+		first := NewFirst(size, cmp.Compare[int], nil)
 		all := make([]int, r.IntN(500))
 		for i := range all {
 			all[i] = r.IntN(200)

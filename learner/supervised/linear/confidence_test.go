@@ -1,4 +1,4 @@
-package confidence
+package linear
 
 import (
 	"math"
@@ -7,7 +7,7 @@ import (
 
 // A first vector of squared length 5, two labels without weights for it.
 func TestFirstStep(t *testing.T) {
-	c := NewConstants(1)
+	c := NewConfidence(1)
 	cw, due := c.CW(0, 10)
 	if !due {
 		t.Error("CW does not learn a margin of 0")
@@ -33,7 +33,7 @@ func TestFirstStep(t *testing.T) {
 // What is wide enough of the mark already needs no step; what is not a number
 // gets one.
 func TestCWDue(t *testing.T) {
-	c := NewConstants(0.5)
+	c := NewConfidence(0.5)
 	for margin, want := range map[float64]bool{4.9: true, 5: false, 100: false, -100: true, math.NaN(): true} {
 		if _, due := c.CW(margin, 10); due != want {
 			t.Errorf("margin %v: %v, want %v", margin, due, want)
@@ -44,7 +44,7 @@ func TestCWDue(t *testing.T) {
 // Steps have the direction of the vector, and variances only get smaller.
 func TestShrinks(t *testing.T) {
 	for _, weight := range []float32{0.1, 1, 10} {
-		c := NewConstants(weight)
+		c := NewConfidence(weight)
 		for _, x := range []float64{-3, -0.1, 0.1, 3} {
 			for _, variance := range []float64{0.01, 0.5, 1} {
 				cw, _ := c.CW(-1, float64(variance*x*x))
@@ -62,7 +62,7 @@ func TestShrinks(t *testing.T) {
 }
 
 func BenchmarkAROW(b *testing.B) {
-	c := NewConstants(1)
+	c := NewConfidence(1)
 	sum := 0.0
 	b.ReportAllocs()
 	for b.Loop() {

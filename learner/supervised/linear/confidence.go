@@ -1,4 +1,8 @@
-// Package confidence implements linear methods that store a variance for each
+package linear
+
+import "math"
+
+// This file implements linear methods that store a variance for each
 // weight and change weights with a small variance less. The caller provides the
 // error: a margin for classification, a loss for regression.
 //
@@ -6,13 +10,10 @@
 // confidence-weighted learning; Crammer, Kulesza and Dredze, NIPS 2009 for
 // AROW; Crammer and Lee, NIPS 2010 for normal herding. Products and sums are
 // computed in a fixed order, so that results are bit-identical on all machines.
-package confidence
 
-import "math"
-
-// Constants are values derived from the regularization weight C, rounded to
+// Confidence are values derived from the regularization weight C, rounded to
 // single precision where the original does.
-type Constants struct {
+type Confidence struct {
 	c         float64
 	twice     float64 // 2C
 	fourfold  float64 // 4C
@@ -21,10 +22,10 @@ type Constants struct {
 	square    float64 // C², in single precision
 }
 
-// NewConstants returns the constants for a regularization weight, which must be
+// NewConfidence returns the constants for a regularization weight, which must be
 // positive.
-func NewConstants(c float32) Constants {
-	return Constants{
+func NewConfidence(c float32) Confidence {
+	return Confidence{
 		c:         float64(c),
 		twice:     float64(2 * c),
 		fourfold:  float64(4 * c),
@@ -36,7 +37,7 @@ func NewConstants(c float32) Constants {
 
 // Finite reports whether no constant is infinite, which a very large or small
 // weight causes.
-func (c *Constants) Finite() bool {
+func (c *Confidence) Finite() bool {
 	sum := c.c + c.twice + c.fourfold + c.eightfold + c.inverse + c.square
 	return sum-sum == 0
 }
@@ -59,7 +60,7 @@ const (
 // CW returns the update of confidence-weighted learning for a vector with the
 // given margin and variance. It returns false if the margin is already large
 // enough.
-func (c *Constants) CW(margin, variance float64) (u Update, due bool) {
+func (c *Confidence) CW(margin, variance float64) (u Update, due bool) {
 	b := 1 + float64(c.twice*margin)
 	root := math.Sqrt(float64(b*b) - float64(c.eightfold*(margin-float64(c.c*variance))))
 	gamma := -b + root
@@ -68,14 +69,14 @@ func (c *Constants) CW(margin, variance float64) (u Update, due bool) {
 
 // AROW returns the update of adaptive regularization for a vector with the
 // given loss and variance.
-func (c *Constants) AROW(loss, variance float64) Update {
+func (c *Confidence) AROW(loss, variance float64) Update {
 	beta := 1 / (variance + c.inverse)
 	return Update{rule: arow, a: float64(loss * beta), b: beta}
 }
 
 // NHERD returns the update of normal herding for a vector with the given loss
 // and variance.
-func (c *Constants) NHERD(loss, variance float64) Update {
+func (c *Confidence) NHERD(loss, variance float64) Update {
 	return Update{
 		rule: nherd,
 		a:    loss,

@@ -1,9 +1,8 @@
-// Package selection finds the first values in any order without sorting all of them.
-package selection
+package topk
 
 import "slices"
 
-// First keeps the first of the values that are added.
+// First keeps the values that come first in some order, without sorting all that are added.
 type First[T any] struct {
 	size    int
 	compare func(a, b T) int
@@ -11,8 +10,8 @@ type First[T any] struct {
 	cut     bool // whether list[size-1] bounds the result
 }
 
-// New returns a selection of up to size values. It reuses the memory of a list, which may be nil.
-func New[T any](size int, compare func(a, b T) int, memory []T) *First[T] {
+// NewFirst returns a selection of up to size values. It reuses the memory of a list, which may be nil.
+func NewFirst[T any](size int, compare func(a, b T) int, memory []T) *First[T] {
 	return &First[T]{size: size, compare: compare, list: memory[:0]}
 }
 

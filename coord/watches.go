@@ -1,34 +1,34 @@
-// Package watching merges the watches of several paths in the coordination tree.
-package watching
+package coord
 
 import (
 	"context"
 	"sync"
 
-	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
-// Set is a growing set of watches. One goroutine may use it.
-type Set struct {
+// This file merges the watches of several paths in the coordination tree.
+
+// Watches is a growing set of watches. One goroutine may use it.
+type Watches struct {
 	// Changed receives when any of the paths may have changed, and also after one was added.
 	Changed chan struct{}
 
-	coordinator coord.Coordinator
+	coordinator Coordinator
 	ctx         context.Context
 	cancel      context.CancelFunc
 	watches     sync.WaitGroup
 	paths       map[string]bool
 }
 
-// New returns an empty set, which must be closed.
-func New(ctx context.Context, c coord.Coordinator) *Set {
+// NewWatches returns an empty set, which must be closed.
+func NewWatches(ctx context.Context, c Coordinator) *Watches {
 	ctx, cancel := context.WithCancel(ctx)
-	return &Set{Changed: make(chan struct{}, 1), coordinator: c, ctx: ctx, cancel: cancel, paths: map[string]bool{}}
+	return &Watches{Changed: make(chan struct{}, 1), coordinator: c, ctx: ctx, cancel: cancel, paths: map[string]bool{}}
 }
 
 // Add watches the paths that the set does not have yet.
-func (s *Set) Add(paths ...string) {
+func (s *Watches) Add(paths ...string) {
 	for _, path := range paths {
 		if s.paths[path] {
 			continue
@@ -41,7 +41,7 @@ func (s *Set) Add(paths ...string) {
 }
 
 // Close ends all watches.
-func (s *Set) Close() {
+func (s *Watches) Close() {
 	s.cancel()
 	s.watches.Wait()
 }

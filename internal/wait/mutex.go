@@ -1,13 +1,12 @@
-// Package waitlock provides a mutex for code that waits for the network or a timer while it holds
-// it. The clock of testing/synctest stands still while a goroutine waits for a sync.Mutex.
-package waitlock
+package wait
 
 import (
 	"context"
 	"sync"
 )
 
-// Mutex is a mutual exclusion lock. The zero value is unlocked.
+// Mutex is a lock for code that waits for the network or a timer while it holds it. A sync.Mutex would stop the clock of
+// testing/synctest while a goroutine waits for it. The zero value is unlocked.
 type Mutex struct {
 	once sync.Once
 	held chan struct{}

@@ -1,6 +1,4 @@
-// Package snapshot reads parts of the coordination tree with one request, so that code which looks at each model does
-// not need requests for each model.
-package snapshot
+package coord
 
 import (
 	"context"
@@ -9,28 +7,29 @@ import (
 	"maps"
 	"slices"
 	"strings"
-
-	"github.com/jubatus/jubatus-go/coord"
 )
 
-// Reader is a coord.Coordinator that can read whole subtrees.
-type Reader interface {
+// This file reads parts of the coordination tree with one request, so that code which looks at each model does
+// not need requests for each model.
+
+// TreeReader is a Coordinator that can read whole subtrees.
+type TreeReader interface {
 	// ReadTrees returns the nodes at and below some roots by path, all at one moment. Those of the roots in namesOnly
-	// may lack their data. The error is errors.ErrUnsupported if the coordinator wraps one that is no Reader.
-	ReadTrees(ctx context.Context, withData, namesOnly []string) (map[string]coord.Node, error)
+	// may lack their data. The error is errors.ErrUnsupported if the coordinator wraps one that is no TreeReader.
+	ReadTrees(ctx context.Context, withData, namesOnly []string) (map[string]Node, error)
 }
 
-// ReadTrees calls the method of a coordinator that is a Reader, and otherwise returns errors.ErrUnsupported.
-func ReadTrees(ctx context.Context, c coord.Coordinator, withData, namesOnly []string) (map[string]coord.Node, error) {
-	if r, ok := c.(Reader); ok {
+// ReadTrees calls the method of a coordinator that is a TreeReader, and otherwise returns errors.ErrUnsupported.
+func ReadTrees(ctx context.Context, c Coordinator, withData, namesOnly []string) (map[string]Node, error) {
+	if r, ok := c.(TreeReader); ok {
 		return r.ReadTrees(ctx, withData, namesOnly)
 	}
 	return nil, errors.ErrUnsupported
 }
 
-// Take returns a coordinator that answers reads at and below some roots from memory, as they are now. For the roots in
-// namesOnly, that applies only to Children. It passes all other calls on, and is c itself if that is no Reader.
-func Take(ctx context.Context, c coord.Coordinator, withData, namesOnly []string) (coord.Coordinator, error) {
+// Snapshot returns a coordinator that answers reads at and below some roots from memory, as they are now. For the roots in
+// namesOnly, that applies only to Children. It passes all other calls on, and is c itself if that is no TreeReader.
+func Snapshot(ctx context.Context, c Coordinator, withData, namesOnly []string) (Coordinator, error) {
 	nodes, err := ReadTrees(ctx, c, withData, namesOnly)
 	if errors.Is(err, errors.ErrUnsupported) {
 		return c, nil
@@ -42,7 +41,7 @@ func Take(ctx context.Context, c coord.Coordinator, withData, namesOnly []string
 }
 
 // index returns the names of the children of each path. As in etcd, a parent need not be a node.
-func index(nodes map[string]coord.Node) map[string]map[string]bool {
+func index(nodes map[string]Node) map[string]map[string]bool {
 	children := map[string]map[string]bool{}
 	for p := range nodes {
 		for p != "/" {
@@ -58,12 +57,12 @@ func index(nodes map[string]coord.Node) map[string]map[string]bool {
 	return children
 }
 
-// tree is the result of Take. It never changes.
+// tree is the result of Snapshot. It never changes.
 type tree struct {
-	coord.Coordinator
+	Coordinator
 	withData, namesOnly []string
 
-	nodes    map[string]coord.Node
+	nodes    map[string]Node
 	children map[string]map[string]bool
 }
 
@@ -72,19 +71,19 @@ func within(path string, roots []string) bool {
 	return slices.ContainsFunc(roots, func(root string) bool { return path == root || strings.HasPrefix(path, root+"/") })
 }
 
-// Get implements coord.Coordinator.
-func (t *tree) Get(ctx context.Context, path string) (coord.Node, error) {
+// Get implements Coordinator.
+func (t *tree) Get(ctx context.Context, path string) (Node, error) {
 	if !within(path, t.withData) {
 		return t.Coordinator.Get(ctx, path)
 	}
 	node, exists := t.nodes[path]
 	if !exists {
-		return node, fmt.Errorf("get %s: %w", path, coord.ErrNoNode)
+		return node, fmt.Errorf("get %s: %w", path, ErrNoNode)
 	}
 	return node, nil
 }
 
-// Children implements coord.Coordinator.
+// Children implements Coordinator.
 func (t *tree) Children(ctx context.Context, path string) ([]string, error) {
 	if !within(path, t.withData) && !within(path, t.namesOnly) {
 		return t.Coordinator.Children(ctx, path)
@@ -92,13 +91,13 @@ func (t *tree) Children(ctx context.Context, path string) ([]string, error) {
 	return slices.Sorted(maps.Keys(t.children[path])), nil
 }
 
-// List implements coord.Coordinator.
-func (t *tree) List(ctx context.Context, path string, known func(string) bool) (children []coord.Child, err error) {
+// List implements Coordinator.
+func (t *tree) List(ctx context.Context, path string, known func(string) bool) (children []Child, err error) {
 	if !within(path, t.withData) {
 		return t.Coordinator.List(ctx, path, known)
 	}
 	for _, name := range slices.Sorted(maps.Keys(t.children[path])) {
-		children = append(children, coord.Child{Name: name, Node: t.nodes[path+"/"+name]})
+		children = append(children, Child{Name: name, Node: t.nodes[path+"/"+name]})
 	}
 	return children, nil
 }
