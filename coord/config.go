@@ -74,8 +74,8 @@ func DeleteConfig(ctx context.Context, c Coordinator, typ, name string) error {
 		if err := c.Delete(ctx, path); err != nil {
 			return fmt.Errorf("failed to remove config from zookeeper: %s: %w", path, err)
 		}
-		if err := c.Delete(ctx, FloorPath(typ, name)); err != nil {
-			return fmt.Errorf("delete %s: %w", FloorPath(typ, name), err)
+		if err := c.Delete(ctx, LowWaterMarkPath(typ, name)); err != nil {
+			return fmt.Errorf("delete %s: %w", LowWaterMarkPath(typ, name), err)
 		}
 		return nil
 	})

@@ -13,7 +13,7 @@ const (
 	Root        = "/jubatus"
 	Supervisors = Root + "/supervisors"
 	Proxies     = Root + "/jubaproxies"
-	Actors      = Root + "/actors"
+	Models      = Root + "/actors"
 	Configs     = Root + "/config"
 )
 
@@ -34,7 +34,7 @@ func ConfigTypePath(typ string) string { return Configs + "/" + typ }
 func ConfigPath(typ, name string) string { return ConfigTypePath(typ) + "/" + name }
 
 // TypePath returns the directory of the clusters of one service type.
-func TypePath(typ string) string { return Actors + "/" + typ }
+func TypePath(typ string) string { return Models + "/" + typ }
 
 // ClusterPath returns the directory of one cluster.
 func ClusterPath(typ, name string) string { return TypePath(typ) + "/" + name }
@@ -68,13 +68,13 @@ func RingPath(typ, name string) string { return ClusterPath(typ, name) + "/cht" 
 // cluster's servers merge their models.
 func MasterLockPath(typ, name string) string { return ClusterPath(typ, name) + "/master_lock" }
 
-// FloorPath returns the path of the node that stores a cluster's floor, or low-water mark. The floor is the set of
+// LowWaterMarkPath returns the path of the node that stores a cluster's low-water mark. That is the set of
 // changes that a model must contain before a server may start with that model. Only clusters whose servers have state
 // directories use it.
-func FloorPath(typ, name string) string { return ClusterPath(typ, name) + "/floor" }
+func LowWaterMarkPath(typ, name string) string { return ClusterPath(typ, name) + "/floor" }
 
-// IsFloor reports whether a path is the FloorPath of any cluster.
-func IsFloor(path string) bool { return isClusterPathWithSuffix(path, "/floor") }
+// IsLowWaterMark reports whether a path is the FloorPath of any cluster.
+func IsLowWaterMark(path string) bool { return isClusterPathWithSuffix(path, "/floor") }
 
 // IDPath returns the path of the node with the random id that distinguishes a cluster from others with the same name.
 func IDPath(typ, name string) string { return ClusterPath(typ, name) + "/id" }
@@ -95,7 +95,7 @@ func IsIDGenerator(path string) bool { return isClusterPathWithSuffix(path, "/id
 
 // isClusterPathWithSuffix reports whether path is the ClusterPath of any cluster, followed by suffix.
 func isClusterPathWithSuffix(path, suffix string) bool {
-	return strings.HasPrefix(path, Actors+"/") && strings.HasSuffix(path, suffix) && strings.Count(path, "/") == 5
+	return strings.HasPrefix(path, Models+"/") && strings.HasSuffix(path, suffix) && strings.Count(path, "/") == 5
 }
 
 // nodeKindForLog returns the word that log lines use for the ephemeral node at path, such as "actor" in "actor created:
@@ -133,7 +133,7 @@ const prepareErrorPrefix = "Failed to prepare lock_service"
 // Prepare creates the directories that all programs expect: the fixed directories, the directories of the service type
 // typ and, unless name is empty, the directories of that cluster. It leaves existing ones as they are.
 func Prepare(ctx context.Context, c Coordinator, typ, name string) error {
-	paths := []string{Root, Supervisors, Proxies, Actors, Configs, TypePath(typ), ConfigTypePath(typ)}
+	paths := []string{Root, Supervisors, Proxies, Models, Configs, TypePath(typ), ConfigTypePath(typ)}
 	if name != "" {
 		if !ValidName(name) {
 			return fmt.Errorf("%s: %q cannot be the name of a cluster", prepareErrorPrefix, name)

@@ -49,7 +49,7 @@ func (v *View) Members(ctx context.Context, c activity.Cluster) ([]activity.Proc
 func (v *View) Clusters(ctx context.Context, typ string) ([]activity.Cluster, error) {
 	types := []string{typ}
 	if typ == "" {
-		all, err := v.getSnapshot(ctx, Actors, false)
+		all, err := v.getSnapshot(ctx, Models, false)
 		if err != nil {
 			return nil, err
 		}

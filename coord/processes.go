@@ -18,7 +18,7 @@ func Processes(ctx context.Context, c Coordinator) ([]activity.Process, error) {
 		}
 		return err
 	}
-	types, err := c.Children(ctx, Actors)
+	types, err := c.Children(ctx, Models)
 	if err != nil {
 		return nil, err
 	}

@@ -12,11 +12,11 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/service"
 )
 
-// This file lets the node's lifecycle decide about each call, and about readiness.
+// This file lets the server's lifecycle decide about each call, and about readiness.
 
 // callKindOf classifies m, a method of the service s, for example as a query or an update. The kind decides in which
-// lifecycle states the node admits calls of m.
-func callKindOf(s *service.Service, m *service.Method) lifecycle.Call {
+// lifecycle states the server admits calls of m.
+func callKindOf(svc *service.Service, m *service.Method) lifecycle.Call {
 	switch {
 	case m.Name == "get_status" || m.Name == "get_config":
 		return lifecycle.Status
@@ -26,49 +26,49 @@ func callKindOf(s *service.Service, m *service.Method) lifecycle.Call {
 		return lifecycle.Query
 	case m.Routing == service.Broadcast:
 		return lifecycle.Broadcast
-	case s.Divided:
+	case svc.Divided:
 		return lifecycle.OwnedUpdate
 	}
 	return lifecycle.Update
 }
 
-// withAdmission returns the RPC handler for m, which delays or refuses a call unless the node's lifecycle and the
+// withAdmission returns the RPC handler for m, which delays or refuses a call unless the server's lifecycle and the
 // manifest allow it. It passes allowed calls to *to. That is a pointer because the real handler only exists once the
-// node has its engine.
-func (n *Node) withAdmission(m *service.Method, to *rpc.Handler) rpc.Handler {
-	kind := callKindOf(n.service, m)
-	// predict counts as an update here, because a leaving node must hand over the predictions that wait for labels.
-	counted := n.cluster != nil && (kind >= lifecycle.Update || m.Name == "predict")
-	named := n.cluster != nil && m.Routing != service.Internal
+// server has its engine.
+func (s *Server) withAdmission(m *service.Method, to *rpc.Handler) rpc.Handler {
+	kind := callKindOf(s.service, m)
+	// predict counts as an update here, because a leaving server must hand over the predictions that wait for labels.
+	counted := s.cluster != nil && (kind >= lifecycle.Update || m.Name == "predict")
+	named := s.cluster != nil && m.Routing != service.Internal
 	holdable := named && kind != lifecycle.Status
-	needsOwner := n.service.Divided && n.service.Ring && kind != lifecycle.Status
+	needsOwner := s.service.Divided && s.service.Ring && kind != lifecycle.Status
 	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
-		n.callTracker.countCall()
-		// A node that has withdrawn from its cluster because of a fault must refuse forwarded calls itself, because
+		s.callTracker.countCall()
+		// A server that has withdrawn from its cluster because of a fault must refuse forwarded calls itself, because
 		// proxies still call the owner of a key after that owner's coordination session has ended.
 		if needsOwner && req.Relayed() {
-			if err := n.checkNotWithdrawn(); err != nil {
+			if err := s.checkNotWithdrawn(); err != nil {
 				return nil, err
 			}
 		}
-		if s := n.life.State(); !s.Admits(kind) {
-			if err := req.Pause(func() { s = n.life.Await(ctx, kind, req.Conn, req.Relayed()) }); err != nil {
+		if state := s.life.State(); !state.Admits(kind) {
+			if err := req.Pause(func() { state = s.life.Await(ctx, kind, req.Conn, req.Relayed()) }); err != nil {
 				return nil, err
 			}
-			if !s.Admits(kind) {
-				return nil, n.refusalError(m, s)
+			if !state.Admits(kind) {
+				return nil, s.refusalError(m, state)
 			}
 		}
 
-		// Check the model name in the call only after waiting for admission, because a starting node does not know the
+		// Check the model name in the call only after waiting for admission, because a starting server does not know the
 		// names of the other models yet.
 		if named {
-			if err := n.names.rejectCallForOtherModel(req, kind); err != nil {
+			if err := s.names.rejectCallForOtherModel(req, kind); err != nil {
 				return nil, err
 			}
 		}
 		if holdable && kind != lifecycle.Control {
-			if err := n.cluster.checkNotFenced(ctx, req, kind); err != nil {
+			if err := s.cluster.checkNotFenced(ctx, req, kind); err != nil {
 				return nil, err
 			}
 		}
@@ -77,21 +77,21 @@ func (n *Node) withAdmission(m *service.Method, to *rpc.Handler) rpc.Handler {
 		// running. Count the call before checking for a hold. Then either get_status sees the call and does not
 		// confirm, or the call sees the hold and is refused.
 		if holdable && kind != lifecycle.Query {
-			n.callTracker.modelChangesInFlight.Add(1)
-			defer n.callTracker.modelChangesInFlight.Add(-1)
+			s.callTracker.modelChangesInFlight.Add(1)
+			defer s.callTracker.modelChangesInFlight.Add(-1)
 		}
 		if holdable {
-			if err := n.checkCallsNotSuspended(kind); err != nil {
+			if err := s.checkCallsNotSuspended(kind); err != nil {
 				return nil, err
 			}
 		}
 
-		// Count the call before checking whether the node is leaving. Then either the node's last MIX waits for the
-		// call, or the call sees that the node is leaving and is refused.
+		// Count the call before checking whether the server is leaving. Then either the server's last MIX waits for the
+		// call, or the call sees that the server is leaving and is refused.
 		if counted {
-			n.callTracker.updatesInFlight.Add(1)
-			defer n.callTracker.updatesInFlight.Add(-1)
-			if n.life.State().Phase >= lifecycle.Leaving {
+			s.callTracker.updatesInFlight.Add(1)
+			defer s.callTracker.updatesInFlight.Add(-1)
+			if s.life.State().Phase >= lifecycle.Leaving {
 				return nil, lifecycle.ErrLeaving
 			}
 		}
@@ -106,12 +106,12 @@ var (
 
 // checkCallsNotSuspended returns an error if the manifest suspends calls of the given kind, as it does while the model
 // is being loaded or moved.
-func (n *Node) checkCallsNotSuspended(kind lifecycle.Call) error {
-	if n.cluster == nil {
+func (s *Server) checkCallsNotSuspended(kind lifecycle.Call) error {
+	if s.cluster == nil {
 		return nil
 	}
-	switch p := n.cluster.member.Placement(); {
-	case p.Hold == "", p.Replacing && kind == lifecycle.Query && !n.service.Divided:
+	switch p := s.cluster.member.Placement(); {
+	case p.Hold == "", p.Replacing && kind == lifecycle.Query && !s.service.Divided:
 		return nil
 	case p.Replacing:
 		return errReplacing
@@ -119,9 +119,9 @@ func (n *Node) checkCallsNotSuspended(kind lifecycle.Call) error {
 	return errCallsSuspended
 }
 
-// stoppingError returns the error for the calls that arrive while the node closes its connections.
-func (n *Node) stoppingError() error {
-	if n.opts.Connect != nil {
+// stoppingError returns the error for the calls that arrive while the server closes its connections.
+func (s *Server) stoppingError() error {
+	if s.opts.Connect != nil {
 		// Proxies try another server after this error.
 		return lifecycle.ErrLeaving
 	}
@@ -129,57 +129,57 @@ func (n *Node) stoppingError() error {
 }
 
 // refusalError returns the error for a call of m that the state s does not admit.
-func (n *Node) refusalError(m *service.Method, s *lifecycle.State) error {
-	switch progress := n.replayProgressError(s); {
-	case s.Phase >= lifecycle.Draining:
+func (s *Server) refusalError(m *service.Method, state *lifecycle.State) error {
+	switch progress := s.replayProgressError(state); {
+	case state.Phase >= lifecycle.Draining:
 		return lifecycle.ErrLeaving
-	case progress == nil && s.Phase > lifecycle.Restoring && n.checkCallsNotSuspended(lifecycle.Update) == errReplacing:
+	case progress == nil && state.Phase > lifecycle.Restoring && s.checkCallsNotSuspended(lifecycle.Update) == errReplacing:
 		return errReplacing
 	case progress != nil:
 		return lifecycle.Refusal(progress.Error())
 	}
-	return lifecycle.Refusal(service.NotReady + ": " + cmp.Or(s.Reason, "it answers only queries until it reaches the coordination service"))
+	return lifecycle.Refusal(service.NotReady + ": " + cmp.Or(state.Reason, "it answers only queries until it reaches the coordination service"))
 }
 
 // replayProgressError returns an error with the progress of the journal's replay if the state s is restoring, and
 // otherwise nil. The result is also nil if the replay has just ended.
-func (n *Node) replayProgressError(s *lifecycle.State) error {
-	if s.Phase != lifecycle.Restoring {
+func (s *Server) replayProgressError(state *lifecycle.State) error {
+	if state.Phase != lifecycle.Restoring {
 		return nil
 	}
-	return n.journal.Ready()
+	return s.journal.Ready()
 }
 
-// hasEngineAndJournal reports whether the node has its engine, its journal and its mixer.
-func (n *Node) hasEngineAndJournal() bool { return n.life.State().Phase > lifecycle.Starting }
+// hasEngineAndJournal reports whether the server has its engine, its journal and its mixer.
+func (s *Server) hasEngineAndJournal() bool { return s.life.State().Phase > lifecycle.Starting }
 
-// checkReady returns nil if the node should receive calls, and otherwise the reason. A node that has only lost its
+// checkReady returns nil if the server should receive calls, and otherwise the reason. A server that has only lost its
 // coordination session is still ready.
-func (n *Node) checkReady() error {
-	if err := n.checkNotWithdrawn(); err != nil {
+func (s *Server) checkReady() error {
+	if err := s.checkNotWithdrawn(); err != nil {
 		return err
 	}
 
-	s := n.life.State()
-	switch progress := n.replayProgressError(s); {
+	state := s.life.State()
+	switch progress := s.replayProgressError(state); {
 	case progress != nil:
 		return progress
-	case s.Phase != lifecycle.Serving:
-		return fmt.Errorf("%s: %s", service.NotReady, s.Reason)
-	case n.checkCallsNotSuspended(lifecycle.Update) != nil:
+	case state.Phase != lifecycle.Serving:
+		return fmt.Errorf("%s: %s", service.NotReady, state.Reason)
+	case s.checkCallsNotSuspended(lifecycle.Update) != nil:
 		return errCallsSuspended
-	case n.cluster != nil && !s.Cached && !n.cluster.mixer.Active():
+	case s.cluster != nil && !state.Cached && !s.cluster.mixer.Active():
 		return errors.New(service.NotReady + ": it is not among the active servers of its cluster yet")
 	}
 	return nil
 }
 
-// checkMayMix returns an error unless the node may take part in a MIX: it must have restored its model, compared its
-// data with other nodes if necessary, and reached the coordination service. An earlier MIX could share outdated data,
-// or make the node active while it has such data.
-func (n *Node) checkMayMix() error {
-	if s := n.life.State(); s.Phase < lifecycle.Joining || s.Cached {
-		return lifecycle.Refusal(service.NotReady + ": " + cmp.Or(s.Reason, "it has not reached the coordination service"))
+// checkMayMix returns an error unless the server may take part in a MIX: it must have restored its model, compared its
+// data with other servers if necessary, and reached the coordination service. An earlier MIX could share outdated data,
+// or make the server active while it has such data.
+func (s *Server) checkMayMix() error {
+	if state := s.life.State(); state.Phase < lifecycle.Joining || state.Cached {
+		return lifecycle.Refusal(service.NotReady + ": " + cmp.Or(state.Reason, "it has not reached the coordination service"))
 	}
-	return n.journal.Ready()
+	return s.journal.Ready()
 }

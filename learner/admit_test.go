@@ -22,9 +22,9 @@ func (j *endingReplay) Ready() (err error) {
 }
 
 func TestRefusalAtTheEndOfReplay(t *testing.T) {
-	n := &Node{journal: &endingReplay{progress: errors.New(service.Restoring)}}
+	s := &Server{journal: &endingReplay{progress: errors.New(service.Restoring)}}
 	for _, want := range []string{service.Restoring, service.NotReady} {
-		if err := n.refusalError(&service.Method{}, &lifecycle.State{Phase: lifecycle.Restoring}); !strings.HasPrefix(err.Error(), want) {
+		if err := s.refusalError(&service.Method{}, &lifecycle.State{Phase: lifecycle.Restoring}); !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("got %q, want %q", err, want)
 		}
 	}

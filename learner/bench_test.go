@@ -10,24 +10,24 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/service"
 )
 
-// benchmarkNode returns a node with an engine but without a port, and a
+// benchmarkNode returns a server with an engine but without a port, and a
 // function that executes a call of clear on it.
-func benchmarkNode(b *testing.B) (*Node, func() error) {
-	n, err := New(Options{Type: "stat"}, newSums)
+func benchmarkNode(b *testing.B) (*Server, func() error) {
+	s, err := New(Options{Type: "stat"}, newSums)
 	if err != nil {
 		b.Fatal(err)
 	}
 	cfg := &config.Value{Kind: config.Object, Members: []config.Member{
 		{Name: "window_size", Value: &config.Value{Kind: config.Integer, Int: 128}}}}
-	if n.engine, err = newSums(cfg, engine.Env{}); err != nil {
+	if s.engine, err = newSums(cfg, engine.Env{}); err != nil {
 		b.Fatal(err)
 	}
-	s, _ := service.Lookup("stat")
-	m, _ := s.Method("clear")
-	h := n.wrapEngineHandler(m, n.engine.Handlers()["clear"])
+	svc, _ := service.Lookup("stat")
+	m, _ := svc.Method("clear")
+	h := s.wrapEngineHandler(m, s.engine.Handlers()["clear"])
 	req := &rpc.Request{Params: mpack.AppendRaw(mpack.AppendArrayHeader(nil, 1), "name")}
 	out := make([]byte, 0, 64)
-	return n, func() error {
+	return s, func() error {
 		_, err := h(b.Context(), req, out)
 		return err
 	}

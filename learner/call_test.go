@@ -110,7 +110,7 @@ func TestUpdateCount(t *testing.T) {
 	}
 }
 
-// A handler that panics while the model is locked must not stop the node.
+// A handler that panics while the model is locked must not stop the server.
 func TestPanic(t *testing.T) {
 	r := start(t)
 	if _, failure := r.call(t, "max", "", "a"); failure == "" {
@@ -204,15 +204,15 @@ func TestConcurrentCalls(t *testing.T) {
 }
 
 func BenchmarkCall(b *testing.B) {
-	// One call through the node's handler, without the network.
-	n, call := benchmarkNode(b)
+	// One call through the server's handler, without the network.
+	s, call := benchmarkNode(b)
 	b.ReportAllocs()
 	for b.Loop() {
 		if err := call(); err != nil {
 			b.Fatal(err)
 		}
 	}
-	if n.updates.Load() == 0 {
+	if s.updates.Load() == 0 {
 		b.Fatal("no updates")
 	}
 }

@@ -26,8 +26,8 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/service"
 )
 
-// cluster is a node's place in its cluster: its entries in the coordination
-// tree, the configuration that all nodes share, and the mixer. It implements
+// cluster is a server's place in its cluster: its entries in the coordination
+// tree, the configuration that all servers share, and the mixer. It implements
 // engine.Peers.
 type cluster struct {
 	*Options
@@ -37,21 +37,21 @@ type cluster struct {
 	coordinator *connecting.Coordinator
 	member      *member.Member
 
-	// handover moves keys between servers. It is nil unless a manifest can assign keys to the node.
+	// handover moves keys between servers. It is nil unless a manifest can assign keys to the server.
 	handover *handover.Handover
 
-	// watchdog withdraws the node while it cannot work. It is nil unless the node supports manifests.
+	// watchdog withdraws the server while it cannot work. It is nil unless the server supports manifests.
 	watchdog *watchdog.Watchdog
 
 	// holders are the servers on other machines that can store second copies.
 	holders *holders.Holders
 
-	// justRejoined is set from the moment when a withdrawn node returns to its cluster until it has checked the
+	// justRejoined is set from the moment when a withdrawn server returns to its cluster until it has checked the
 	// manifest again.
 	justRejoined atomic.Bool
 
 	// presence, view and pool are set by createPresenceViewAndPool. pool has the connections for the engine's calls to
-	// other nodes.
+	// other servers.
 	presence *coord.Presence
 	view     *coord.View
 	pool     *rpc.Pool
@@ -73,7 +73,7 @@ type cluster struct {
 	// lostSessions tracks the servers that have lost their sessions. It is nil until register.
 	lostSessions atomic.Pointer[coord.Losses]
 
-	// shutdownRequested is closed by requestShutdown when the node must stop.
+	// shutdownRequested is closed by requestShutdown when the server must stop.
 	shutdownRequested chan struct{}
 	requestShutdown   func()
 
@@ -87,29 +87,29 @@ type cluster struct {
 	ringGeneration uint64
 }
 
-func newCluster(o *Options, s *service.Service) *cluster {
+func newCluster(o *Options, svc *service.Service) *cluster {
 	requested := make(chan struct{})
 	c := &cluster{
-		Options: o, self: coord.Identity{Host: o.Addr, Port: o.Port}, service: s, coordinator: connecting.New(),
+		Options: o, self: coord.Identity{Host: o.Addr, Port: o.Port}, service: svc, coordinator: connecting.New(),
 		shutdownRequested: requested, requestShutdown: sync.OnceFunc(func() { close(requested) }),
 		stopped: make(chan struct{}), stopHandover: func() {},
 	}
 	c.member = member.New(member.Options{
 		Store: manifest.Store{Coordinator: c.coordinator, Type: o.Type, Name: o.Name}, Hosts: o.Coordinator, Identity: c.self,
-		Epochs: !o.Foreign && o.Mixer == mix.LinearMixer, Dir: o.State, Explicit: !o.DefaultState, Log: o.Log,
+		Epochs: !o.CompatibilityMode && o.Mixer == mix.LinearMixer, Dir: o.State, Explicit: !o.DefaultState, Log: o.Log,
 		Machine: cmp.Or(o.Machine, o.Addr), Now: o.Now,
 	})
 	c.holders = holders.New(c.member)
 	return c
 }
 
-// createPresenceViewAndPool creates what the node needs to use the coordination service, which need not have been
+// createPresenceViewAndPool creates what the server needs to use the coordination service, which need not have been
 // reached yet. shutdown must follow.
 func (c *cluster) createPresenceViewAndPool() {
 	c.presence = coord.NewPresence(c.coordinator, c.Log)
 	c.view = coord.NewView(c.coordinator, c.Log)
 	if c.service.IDs {
-		c.ids = coord.FollowIDs(c.coordinator, c.Type, c.Name, c.Foreign)
+		c.ids = coord.FollowIDs(c.coordinator, c.Type, c.Name, c.CompatibilityMode)
 	}
 	timeout := c.CallTimeout()
 	expire := idle.Limit(time.Second, c.Access.Certs.Client)
@@ -149,10 +149,10 @@ func (c *cluster) createSharedCoordNodes(ctx context.Context) error {
 var errNoConfig = errors.New("config does not exist")
 
 // readLockAndFetchConfig returns the cluster's configuration and its path. If the cluster has none, it stores own, the
-// node's configuration, unless that is empty. The path is also valid if the error is errNoConfig.
+// server's configuration, unless that is empty. The path is also valid if the error is errNoConfig.
 //
-// The configuration is locked for reading as long as the node is in the cluster:
-// it cannot be changed while nodes use it.
+// The configuration is locked for reading as long as the server is in the cluster:
+// it cannot be changed while servers use it.
 func (c *cluster) readLockAndFetchConfig(ctx context.Context, own string) (text, path string, err error) {
 	path = coord.ConfigPath(c.Type, c.Name)
 	lock := coord.NewLock(c.coordinator, coord.ConfigLockPath(c.Type, c.Name))
@@ -169,7 +169,7 @@ func (c *cluster) readLockAndFetchConfig(ctx context.Context, own string) (text,
 	if own == "" {
 		stored, err = coord.ReadConfig(ctx, c.coordinator, c.Type, c.Name)
 	} else {
-		// Several nodes may store the first configuration at the same time. The coordination service accepts one of
+		// Several servers may store the first configuration at the same time. The coordination service accepts one of
 		// these configurations, and all others must be equal to that one.
 		stored, err = coord.AddConfig(ctx, c.coordinator, c.Type, c.Name, []byte(own))
 	}
@@ -183,12 +183,12 @@ func (c *cluster) readLockAndFetchConfig(ctx context.Context, own string) (text,
 	return c.storedConfig, path, err
 }
 
-// createMixer creates the mixer of a node whose engine exists.
-func (c *cluster) createMixer(n *Node) (err error) {
+// createMixer creates the mixer of a server whose engine exists.
+func (c *cluster) createMixer(s *Server) (err error) {
 	server := &member.Server{
-		Member: c.member, Life: n.life, Config: n.configText, Fits: n.isCompatibleConfig, Divided: c.service.Divided,
-		Find: n.files.findPath, Unpack: n.prepareModelFromFile, ConfigFor: n.configForLoadedModel, Scratch: n.loadIntoScratchEngine, Protocol: member.Unmanaged{},
-		Keep: c.archiveVersion, Retired: n.rememberReplacedModel, Previous: n.previous.readModelFile, Preserve: n.clearModelKeepPredictions,
+		Member: c.member, Life: s.life, Config: s.configText, Fits: s.isCompatibleConfig, Divided: c.service.Divided,
+		Find: s.files.findPath, Unpack: s.prepareModelFromFile, ConfigFor: s.configForLoadedModel, Scratch: s.loadIntoScratchEngine, Protocol: member.Unmanaged{},
+		Keep: c.archiveVersion, Retired: s.rememberReplacedModel, Previous: s.previous.readModelFile, Preserve: s.clearModelKeepPredictions,
 		Watched: c.watchdog.Call,
 	}
 	if c.joinsRingOnlyWhenServing() {
@@ -197,14 +197,14 @@ func (c *cluster) createMixer(n *Node) (err error) {
 	if c.handover != nil {
 		server.Quiesce = c.handover.Quiesce
 	}
-	c.mixer, err = mix.New(c.Settings, mix.Node{
+	c.mixer, err = mix.New(c.Settings, mix.Server{
 		Type: c.Type, Name: c.Name, Self: c.self,
 		Coordinator: c.coordinator, Presence: c.presence, View: c.view,
-		Engine: n.storedEngine, Model: &n.model, Server: n.server, Shared: &n.version, State: n.durable,
-		Ready: n.checkMayMix, Load: n.loadBackup, FinishUpdates: n.finishUpdates, Shutdown: c.requestShutdown,
+		Engine: s.storedEngine, Model: &s.model, RPC: s.rpcServer, Version: &s.version, State: s.durable,
+		Ready: s.checkMayMix, Load: s.loadBackup, FinishUpdates: s.finishUpdates, Shutdown: c.requestShutdown,
 		Dial: c.Dial, Log: c.Log, Membership: server,
 	})
-	c.membership, c.state = server, n.durable
+	c.membership, c.state = server, s.durable
 	return err
 }
 
@@ -221,12 +221,12 @@ func (c *cluster) archiveVersion(ctx context.Context, cause string, epoch uint64
 	}
 }
 
-// joinsRingOnlyWhenServing reports whether the node joins the hash ring only once it answers calls. A node that stores
+// joinsRingOnlyWhenServing reports whether the server joins the hash ring only once it answers calls. A server that stores
 // its own part of the data must join earlier, because it needs the ring to find the servers with which it compares
 // those data.
 func (c *cluster) joinsRingOnlyWhenServing() bool { return c.member.Epochs && !c.service.Divided }
 
-// ringEntryPaths returns the paths of the node's entries in the ring, if the service has one.
+// ringEntryPaths returns the paths of the server's entries in the ring, if the service has one.
 func (c *cluster) ringEntryPaths() (paths []string) {
 	if c.service.Ring {
 		for _, v := range coord.VirtualNodes(c.self) {
@@ -236,8 +236,8 @@ func (c *cluster) ringEntryPaths() (paths []string) {
 	return paths
 }
 
-// deactivateEarlierProcess removes an earlier process with this node's address from the active servers. That process
-// must have ended, since this node now listens on the same port, but its coordination session lasts for some more
+// deactivateEarlierProcess removes an earlier process with this server's address from the active servers. That process
+// must have ended, since this server now listens on the same port, but its coordination session lasts for some more
 // seconds.
 func (c *cluster) deactivateEarlierProcess(ctx context.Context, life *lifecycle.Lifecycle) error {
 	active := coord.ActivePath(c.Type, c.Name, c.self)
@@ -257,8 +257,8 @@ func (c *cluster) deactivateEarlierProcess(ctx context.Context, life *lifecycle.
 	return nil
 }
 
-// register adds the node to the coordination tree. Its entries in the ring come first, because a process that finds the
-// node among the servers may at once look up in the ring which keys the node owns.
+// register adds the server to the coordination tree. Its entries in the ring come first, because a process that finds the
+// server among the servers may at once look up in the ring which keys the server owns.
 func (c *cluster) register(ctx context.Context) error {
 	if !c.joinsRingOnlyWhenServing() {
 		for _, path := range c.ringEntryPaths() {
@@ -300,7 +300,7 @@ func (c *cluster) register(ctx context.Context) error {
 	return nil
 }
 
-// watchOwnEntry makes the node stop when another process deletes own, its entry in the coordination tree.
+// watchOwnEntry makes the server stop when another process deletes own, its entry in the coordination tree.
 func (c *cluster) watchOwnEntry(own string) {
 	for {
 		select {
@@ -315,11 +315,11 @@ func (c *cluster) watchOwnEntry(own string) {
 	}
 }
 
-// stopMixing shares what the node has learned since the last MIX, and stops the mixer. If leave is set, it also removes
-// the node from the manifest's roster. handOverPredictions passes the predictions that wait for labels to other
+// stopMixing shares what the server has learned since the last MIX, and stops the mixer. If leave is set, it also removes
+// the server from the manifest's roster. handOverPredictions passes the predictions that wait for labels to other
 // servers, because MIX does not share them.
 //
-// The time limit grows with size, the bytes of the node's data, and with grace, the additional time for the last calls.
+// The time limit grows with size, the bytes of the server's data, and with grace, the additional time for the last calls.
 func (c *cluster) stopMixing(leave bool, size int64, grace time.Duration, handOverPredictions func(context.Context) error) {
 	c.Log.Info("stopping mixer thread")
 	if c.DrainTimeout > 0 {
@@ -329,7 +329,7 @@ func (c *cluster) stopMixing(leave bool, size int64, grace time.Duration, handOv
 	c.mixer.Stop()
 }
 
-// shutdown ends the session, which removes all the node's entries from the tree at once. It may be called even if
+// shutdown ends the session, which removes all the server's entries from the tree at once. It may be called even if
 // connect has failed.
 func (c *cluster) shutdown() {
 	close(c.stopped)
@@ -348,10 +348,10 @@ func (c *cluster) shutdown() {
 	}
 }
 
-// minHandoverBytesPerSecond is the transfer rate from which the time limit for a leaving node's handover is computed.
+// minHandoverBytesPerSecond is the transfer rate from which the time limit for a leaving server's handover is computed.
 const minHandoverBytesPerSecond = 256 << 10
 
-// drain removes the node from the ring, and shares what it has learned since the last MIX. See stopMixing for the
+// drain removes the server from the ring, and shares what it has learned since the last MIX. See stopMixing for the
 // arguments.
 func (c *cluster) drain(leave bool, size int64, grace time.Duration, handOverPredictions func(context.Context) error) {
 	limit := c.DrainTimeout + grace
@@ -385,8 +385,8 @@ func (c *cluster) drain(leave bool, size int64, grace time.Duration, handOverPre
 	}
 }
 
-// handOverDataAndLeave moves this node's data to other nodes, shares what it has learned since the last MIX, and
-// removes the node from the roster, the manifest's list of servers.
+// handOverDataAndLeave moves this server's data to other servers, shares what it has learned since the last MIX, and
+// removes the server from the roster, the manifest's list of servers.
 func (c *cluster) handOverDataAndLeave(ctx context.Context) {
 	obstacle := c.handover.Resign(ctx)
 	c.mixer.Drain(ctx)

@@ -22,7 +22,7 @@ const methodHold = "hold_copies"
 // needsHolder reports whether an engine has updates that only one server executes. Rows, graphs and the keys of stat
 // have two owners instead.
 func needsHolder(e engine.Engine) bool {
-	_, ownsRows := e.(engine.Home)
+	_, ownsRows := e.(engine.Owner)
 	_, keepsOwn := e.(engine.Keeper)
 	_, deputy := e.(engine.Deputy)
 	return deputy || !ownsRows && !keepsOwn
@@ -52,7 +52,7 @@ func (h remoteHolders) Hold(ctx context.Context, addr string, b copies.Batch) (h
 var errNoHolder = lifecycle.Refusal(service.NotReady + ": it cannot store copies of updates")
 
 // handleHold handles methodHold.
-func (n *Node) handleHold(_ context.Context, req *rpc.Request, out []byte) ([]byte, error) {
+func (s *Server) handleHold(_ context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 	args := mpack.NewReader(req.Params)
 	d := mpack.Decode(&args)
 	d.ArrayOf(3)
@@ -66,31 +66,31 @@ func (n *Node) handleHold(_ context.Context, req *rpc.Request, out []byte) ([]by
 	}
 
 	// The address may have belonged to a server of another cluster a moment ago.
-	sameCluster := string(name) == n.opts.Name && string(typ) == n.opts.Type
-	if !sameCluster || !n.mayHold() {
+	sameCluster := string(name) == s.opts.Name && string(typ) == s.opts.Type
+	if !sameCluster || !s.mayHold() {
 		return nil, errNoHolder
 	}
 
-	has, err := n.durable.Hold(batch, n.checkReady)
+	has, err := s.durable.Hold(batch, s.checkReady)
 
 	// A server that has begun to leave may have looked for copies to share before these arrived.
-	if err == nil && !n.mayHold() {
+	if err == nil && !s.mayHold() {
 		return nil, errNoHolder
 	}
 	return mpack.AppendUint(out, has), err
 }
 
-// mayHold reports whether the node would share the copies that it stores now. A member does so even if it has to copy the
+// mayHold reports whether the server would share the copies that it stores now. A member does so even if it has to copy the
 // cluster's model first.
-func (n *Node) mayHold() bool {
-	phase := n.life.State().Phase
-	member := phase == lifecycle.Serving || phase == lifecycle.Joining && n.cluster.member.Serving()
-	return member && n.durable != nil && n.durable.Holds()
+func (s *Server) mayHold() bool {
+	phase := s.life.State().Phase
+	member := phase == lifecycle.Serving || phase == lifecycle.Joining && s.cluster.member.Serving()
+	return member && s.durable != nil && s.durable.Holds()
 }
 
 var errOwesCopies = errors.New("it has copies of another server's updates, which no MIX has shared")
 
-// checkOwesNothing returns an error if the cluster may need the copies on this node's disk.
+// checkOwesNothing returns an error if the cluster may need the copies on this server's disk.
 func (c *cluster) checkOwesNothing() error {
 	if c.state != nil && len(c.state.Owed()) > 0 {
 		return errOwesCopies

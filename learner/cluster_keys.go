@@ -31,7 +31,7 @@ type editProtectedKey struct {
 const pinCheckTimeout = 2 * time.Second
 
 // undoEditsOfPinnedKeys undoes manual edits of the cluster's configuration and id in the coordination tree, until the
-// node stops. own is the path of the node's entry in the tree.
+// server stops. own is the path of the server's entry in the tree.
 func (c *cluster) undoEditsOfPinnedKeys(own string) {
 	for path, value := range map[string]string{
 		coord.ConfigPath(c.Type, c.Name): c.storedConfig,
@@ -42,8 +42,8 @@ func (c *cluster) undoEditsOfPinnedKeys(own string) {
 			stop := wait.Go(context.Background(), key.run)
 			<-c.stopped
 			stop()
-			// Check once more if the node was told to stop, because the key may have been deleted together with the
-			// node's entry.
+			// Check once more if the server was told to stop, because the key may have been deleted together with the
+			// server's entry.
 			if wait.Closed(c.shutdownRequested) {
 				if err := key.restoreIfEdited(context.Background()); err != nil {
 					c.Log.Warn("a key could not be checked", "path", path, "error", err)

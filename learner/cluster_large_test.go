@@ -39,14 +39,14 @@ func storeOf(dir, id string) (*durable.Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	s, _ := service.Lookup("classifier")
+	svc, _ := service.Lookup("classifier")
 	return durable.New(durable.Options{
-		Dir: dir, Service: s, Engine: e, Model: new(sync.RWMutex), Config: parsed, Text: perceptron, Now: yesterday, Log: log,
-		Cluster: "test", Mixing: mix.Repeating,
+		Dir: dir, Service: svc, Engine: e, Model: new(sync.RWMutex), Config: parsed, Text: perceptron, Now: yesterday, Log: log,
+		Cluster: "test", Mixing: mix.Replayers,
 	}), nil
 }
 
-// largeMember runs a node whose checkpoints are counted if another process writes them.
+// largeMember runs a server whose checkpoints are counted if another process writes them.
 func largeMember(t *testing.T, s *coordtest.Fake, written *atomic.Int32) *running {
 	return startMember(t, s, func(o *Options) {
 		o.State, o.CheckpointPeriod = filepath.Join(t.TempDir(), "state"), 50*time.Millisecond
@@ -54,7 +54,7 @@ func largeMember(t *testing.T, s *coordtest.Fake, written *atomic.Int32) *runnin
 		o.Checkpoint = func(ctx context.Context, dir, id string) error {
 			store, err := storeOf(dir, id)
 			if err == nil {
-				err = store.Repeat(ctx)
+				err = store.Replay(ctx)
 			}
 			if err == nil {
 				written.Add(1)
@@ -64,7 +64,7 @@ func largeMember(t *testing.T, s *coordtest.Fake, written *atomic.Int32) *runnin
 	})
 }
 
-// learnMany trains a node with many numbers, so that the model grows by megabytes.
+// learnMany trains a server with many numbers, so that the model grows by megabytes.
 func (r *running) learnMany(t *testing.T, label string, first int) {
 	t.Helper()
 	for i := range 10 {
@@ -111,15 +111,15 @@ func TestLargeModelsInClusters(t *testing.T) {
 	second.model.RLock()
 	want, name := second.engine.Pack(nil), second.version.Name
 	second.model.RUnlock()
-	store, err := storeOf(second.kill(t), second.opts.nodeID())
+	store, err := storeOf(second.kill(t), second.opts.serverID())
 	if err == nil {
 		err = store.Restore(t.Context())
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	if store.Shared.Name != name {
-		t.Errorf("the restored model is not the last one: %+v", store.Shared)
+	if store.Version.Name != name {
+		t.Errorf("the restored model is not the last one: %+v", store.Version)
 	}
 	goldentest.SameObject(t, "model", want, store.Engine.Pack(nil), goldentest.AsIs, 1e-6)
 }

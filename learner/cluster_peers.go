@@ -24,9 +24,9 @@ var (
 )
 
 // NextID implements engine.Peers.
-func (c *cluster) NextID(ctx context.Context, floor uint64) (uint64, error) {
+func (c *cluster) NextID(ctx context.Context, mark uint64) (uint64, error) {
 	rpc.GiveWay(ctx)
-	return c.ids.Next(ctx, floor)
+	return c.ids.Next(ctx, mark)
 }
 
 // Owners implements engine.Peers.
@@ -54,15 +54,15 @@ func (c *cluster) lookUpOwners(ctx context.Context, key []byte, n int) ([]engine
 	return owners, nil
 }
 
-// ServerID returns the id of the node's state directory, or "" if the node supports no manifests. The clustering engine
-// uses it to name this node's points, and the graph to say whose records it sends.
+// ServerID returns the id of the server's state directory, or "" if the server supports no manifests. The clustering engine
+// uses it to name this server's points, and the graph to say whose records it sends.
 func (c *cluster) ServerID() string { return c.member.Server().ID }
 
 // Recorded implements owning.Ring. It reports whether the cluster's manifest contains the hash ring.
 func (c *cluster) Recorded() bool { return c.handover.Placement() != nil }
 
-// Releasing implements owning.Ring. ctx belongs to a pass in which this node compares its data with those of other
-// servers. Releasing reports whether that pass may delete this node's data for keys that it does not own.
+// Releasing implements owning.Ring. ctx belongs to a pass in which this server compares its data with those of other
+// servers. Releasing reports whether that pass may delete this server's data for keys that it does not own.
 func (c *cluster) Releasing(ctx context.Context) bool { return handover.Releasing(ctx) }
 
 // Copies implements owning.Replicated.
@@ -109,7 +109,7 @@ var canceledContext = func() context.Context {
 	return ctx
 }()
 
-// cachedRing returns the ring from c.view, the local cache of the coordination tree. It can block only until the node
+// cachedRing returns the ring from c.view, the local cache of the coordination tree. It can block only until the server
 // has registered, which fills that cache.
 func (c *cluster) cachedRing(ctx context.Context) (*coord.Ring, error) {
 	return c.view.Ring(ctx, coord.RingPath(c.Type, c.Name))
@@ -135,7 +135,7 @@ func (c *cluster) memberHosts(ctx context.Context, again bool) ([]string, error)
 	return hosts, err
 }
 
-// Call implements engine.Peers. It reconnects if the other node has closed an
+// Call implements engine.Peers. It reconnects if the other server has closed an
 // idle connection.
 func (c *cluster) Call(ctx context.Context, to engine.Peer, method string, args ...[]byte) ([]byte, error) {
 	rpc.GiveWay(ctx)
@@ -147,7 +147,7 @@ func (c *cluster) Call(ctx context.Context, to engine.Peer, method string, args 
 	return result, err
 }
 
-// These constants number the connections to each other node. A node executes the calls of one connection in order, so
+// These constants number the connections to each other server. A server executes the calls of one connection in order, so
 // probes and the copies of updates have their own connections and do not wait behind other calls.
 const (
 	callConnection = iota

@@ -10,10 +10,10 @@ import (
 
 // This file writes a cluster's persistent nodes again after ZooKeeper has lost its data, which ends all sessions.
 
-// restoreOnZooKeeper makes the node call restore before it registers in a new session. It does nothing with etcd, whose
+// restoreOnZooKeeper makes the server call restore before it registers in a new session. It does nothing with etcd, whose
 // clusters have their own means of recovery.
 func (c *cluster) restoreOnZooKeeper(restore func(context.Context) error) {
-	if c.Foreign {
+	if c.CompatibilityMode {
 		c.presence.BeforeRejoining(restore)
 	}
 }

@@ -56,12 +56,12 @@ func TestServersRestoreAnEmptiedTree(t *testing.T) {
 
 func TestServerRestoresTheRecordOfItsPart(t *testing.T) {
 	simulateLoss(t, "stat", `{"window_size": 100}`, func(c *unmanagedCluster, lose func()) {
-		r := prepareMember(c.t, c.service, func(o *Options) { o.Type, o.Foreign, o.State = c.typ, true, c.t.TempDir() })
+		r := prepareMember(c.t, c.service, func(o *Options) { o.Type, o.CompatibilityMode, o.State = c.typ, true, c.t.TempDir() })
 		r.factory = stat.New
 		r.run(c.t)
 		r.waitActive(c.t, c.service)
 		lose()
-		if parts, err := c.tree.Children(c.t.Context(), coord.ClusterPath(c.typ, "test")+"/parts"); !slices.Contains(parts, r.opts.nodeID()) {
+		if parts, err := c.tree.Children(c.t.Context(), coord.ClusterPath(c.typ, "test")+"/parts"); !slices.Contains(parts, r.opts.serverID()) {
 			c.t.Errorf("the parts are %v, error %v", parts, err)
 		}
 	})

@@ -16,11 +16,11 @@ import (
 	"github.com/jubatus/jubatus-go/integration/testkit/poll"
 )
 
-// kill ends a node as if its process were killed, and returns a copy of its state directory.
+// kill ends a server as if its process were killed, and returns a copy of its state directory.
 func (r *running) kill(t testing.TB) (state string) {
 	t.Helper()
 	r.coordinator.Expire()
-	r.server.Close() // no call is answered anymore
+	r.rpcServer.Close() // no call is answered anymore
 	state = CopyState(t, r.opts.State)
 	r.cancel()
 	<-r.result
@@ -47,7 +47,7 @@ type teacher struct {
 	answered, attempts int
 }
 
-// teach trains random nodes until ctx ends.
+// teach trains random servers until ctx ends.
 func (x *teacher) teach(ctx context.Context, random *rand.Rand, nodes func() []*running) {
 	for ctx.Err() == nil {
 		all := nodes()
@@ -87,7 +87,7 @@ func countOnce(t *testing.T, seed uint64) {
 	member := func(state string) *running {
 		r := prepareMember(t, service, func(o *Options) {
 			o.State, o.IntervalCount, o.Threads = state, 30, 4
-			o.CheckpointPeriod, o.FloorPeriod = 50*time.Millisecond, 100*time.Millisecond
+			o.CheckpointPeriod, o.LowWaterMarkPeriod = 50*time.Millisecond, 100*time.Millisecond
 		})
 		r.run(t)
 		return r
@@ -174,7 +174,7 @@ func count(labels goldentest.Value, label string) int64 {
 	return 0
 }
 
-// shared mixes until all nodes have the same labels.
+// shared mixes until all servers have the same labels.
 func shared(t *testing.T, nodes []*running) {
 	t.Helper()
 	poll.Until(t, "all nodes have the same", func() bool {
@@ -249,7 +249,7 @@ func TestFloor(t *testing.T) {
 	service := newService(t, perceptron)
 	member := func(state string, change ...func(*Options)) *running {
 		return prepareMember(t, service, append(change, func(o *Options) {
-			o.State, o.CheckpointPeriod, o.FloorPeriod = state, 20*time.Millisecond, time.Millisecond
+			o.State, o.CheckpointPeriod, o.LowWaterMarkPeriod = state, 20*time.Millisecond, time.Millisecond
 		})...)
 	}
 	var nodes []*running

@@ -29,8 +29,8 @@ import (
 
 func TestTree(t *testing.T) {
 	service := newService(t, perceptron)
-	a := startMember(t, service, func(o *Options) { o.InterconnectTimeout, o.Foreign = 11, true })
-	own := "[" + a.opts.nodeID() + "]"
+	a := startMember(t, service, func(o *Options) { o.InterconnectTimeout, o.CompatibilityMode = 11, true })
+	own := "[" + a.opts.serverID() + "]"
 	poll.Until(t, "the MIX that has made it active releases the lock", func() bool {
 		return children(t, service, "/jubatus/actors/classifier/test/master_lock") == "[]"
 	})
@@ -91,12 +91,12 @@ func TestStartWaitsForSession(t *testing.T) {
 			return &unconfirmed{Coordinator: service.Open()}, nil
 		}
 	})
-	if got := children(t, service, activesDir); got != "["+a.opts.nodeID()+"]" {
+	if got := children(t, service, activesDir); got != "["+a.opts.serverID()+"]" {
 		t.Errorf("active servers: %s", got)
 	}
 }
 
-// Nodes of services with a ring are registered there, and nodes that need ids
+// Servers of services with a ring are registered there, and servers that need ids
 // can generate them.
 func TestRing(t *testing.T) {
 	for typ, generator := range map[string]bool{"anomaly": true, "graph": true, "stat": false} {
@@ -191,7 +191,7 @@ func TestConfigIsBeingWritten(t *testing.T) {
 	})
 }
 
-// The first of several nodes with equal configuration files stores it in the cluster.
+// The first of several servers with equal configuration files stores it in the cluster.
 func TestNodesBringTheConfig(t *testing.T) {
 	service := newService(t, "")
 	a := startMember(t, service, configFile(t, perceptron))
@@ -243,7 +243,7 @@ func TestStoppedWhileRegistering(t *testing.T) {
 			service.Stop()
 			time.AfterFunc(10*time.Millisecond, cancel)
 		})
-		o.Now = func() time.Time { // the node looks at the clock when it writes its first checkpoint
+		o.Now = func() time.Time { // the server looks at the clock when it writes its first checkpoint
 			if r.log.count("start listening") > 0 {
 				stop()
 			}
@@ -287,24 +287,24 @@ func TestDeletedNode(t *testing.T) {
 	a := startMember(t, service)
 	c := service.Open()
 	defer c.Close()
-	if err := c.Delete(t.Context(), activesDir+"/"+a.opts.nodeID()); err != nil {
+	if err := c.Delete(t.Context(), activesDir+"/"+a.opts.serverID()); err != nil {
 		t.Fatal(err)
 	}
 	poll.Until(t, "the entry returns", func() bool { return registered(t, service, a) })
 	a.must(t, "get_labels", "")
-	if err := c.Delete(t.Context(), nodesDir+"/"+a.opts.nodeID()); err != nil {
+	if err := c.Delete(t.Context(), nodesDir+"/"+a.opts.serverID()); err != nil {
 		t.Fatal(err)
 	}
 	a.wait(t)
-	a.log.inOrder(t, "My actor ["+nodesDir+"/"+a.opts.nodeID()+"] was deleted, preparing for finish", "stopping mixer thread",
+	a.log.inOrder(t, "My actor ["+nodesDir+"/"+a.opts.serverID()+"] was deleted, preparing for finish", "stopping mixer thread",
 		"leaving from the cluster test", "stopping RPC server")
 }
 
-// registered reports whether a node has its entries in the tree.
+// registered reports whether a server has its entries in the tree.
 func registered(t *testing.T, service *coordtest.Fake, peers ...*running) bool {
 	for _, m := range peers {
 		for _, dir := range []string{nodesDir, activesDir} {
-			if !strings.Contains(children(t, service, dir), m.opts.nodeID()) {
+			if !strings.Contains(children(t, service, dir), m.opts.serverID()) {
 				return false
 			}
 		}
@@ -352,15 +352,15 @@ func TestServiceIsAway(t *testing.T) {
 	}
 }
 
-// A node that was disconnected and has missed MIXes copies the model of another
-// node before it becomes active again.
+// A server that was disconnected and has missed MIXes copies the model of another
+// server before it becomes active again.
 func TestHealedNodeCatchesUp(t *testing.T) {
 	nettest.Simulate(t, func(t *testing.T) {
 		service := newService(t, perceptron)
 		a, b := startMember(t, service), startMember(t, service)
 		b.coordinator.Cut()
 		b.coordinator.Expire()
-		poll.Until(t, "b is not registered any more", func() bool { return !strings.Contains(children(t, service, nodesDir), b.opts.nodeID()) })
+		poll.Until(t, "b is not registered any more", func() bool { return !strings.Contains(children(t, service, nodesDir), b.opts.serverID()) })
 		a.train(t, "yes", "x", 1)
 		a.mix(t)
 		if got, want := a.labels(t)+b.labels(t), "[{yes 1}][]"; got != want {
@@ -378,7 +378,7 @@ func TestHealedNodeCatchesUp(t *testing.T) {
 	})
 }
 
-// A node that joins gets the model of an active one, and what that one has not
+// A server that joins gets the model of an active one, and what that one has not
 // mixed yet is not counted twice.
 func TestJoinerGetsTheModel(t *testing.T) {
 	service := newService(t, perceptron)
@@ -417,7 +417,7 @@ func TestJoinerGetsTheModel(t *testing.T) {
 	}
 }
 
-// A node does not stay in a cluster with another protocol version.
+// A server does not stay in a cluster with another protocol version.
 func TestOtherProtocol(t *testing.T) {
 	service := newService(t, perceptron)
 	b := mpack.AppendUint(mpack.AppendArrayHeader(nil, 2), 2)
@@ -430,7 +430,7 @@ func TestOtherProtocol(t *testing.T) {
 		"stopping mixer thread", "leaving from the cluster test")
 }
 
-// Nodes of the original send and accept one argument of put_diff.
+// Servers of the original send and accept one argument of put_diff.
 func TestOldMaster(t *testing.T) {
 	service := newService(t, perceptron)
 	a := startMember(t, service)
@@ -443,7 +443,7 @@ func TestOldMaster(t *testing.T) {
 	if got, want := a.labels(t), "[{yes 2}]"; got != want {
 		t.Errorf("labels %s, want %s", got, want)
 	}
-	// As a master, this node sends the diff as the first argument.
+	// As a master, this server sends the diff as the first argument.
 	var params goldentest.Value
 	join(t, service, map[string]answer{
 		"get_diff": raw("\xc1"),
@@ -458,7 +458,7 @@ func TestOldMaster(t *testing.T) {
 	if !ok || len(got) < 2 {
 		t.Fatalf("params %s", goldentest.Show(params))
 	}
-	if _, ok := got[0].(string); !ok || goldentest.Show(got[1]) != "["+a.opts.nodeID()+"]" {
+	if _, ok := got[0].(string); !ok || goldentest.Show(got[1]) != "["+a.opts.serverID()+"]" {
 		t.Errorf("params %s", goldentest.Show(params))
 	}
 }

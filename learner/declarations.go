@@ -11,15 +11,15 @@ import (
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
-// This file connects a node with the column declarations of its model, which a load or clear can change.
+// This file connects a server with the column declarations of its model, which a load or clear can change.
 
 // modelConfig returns the text of the configuration with the column declarations of the present model.
-func (n *Node) modelConfig() string { return n.storedEngine.Declarations.Present().Text }
+func (s *Server) modelConfig() string { return s.storedEngine.Declarations.Present().Text }
 
-// configForLoadedModel returns the configuration that the node has after loading a model. The parameter learned is the
+// configForLoadedModel returns the configuration that the server has after loading a model. The parameter learned is the
 // configuration with which that model was trained. It implements member.Server.ConfigFor.
-func (n *Node) configForLoadedModel(learned string) string {
-	c, err := n.storedEngine.Declarations.For(learned)
+func (s *Server) configForLoadedModel(learned string) string {
+	c, err := s.storedEngine.Declarations.For(learned)
 	if err != nil {
 		// The error can be ignored, because loading the model later fails on the same configuration (see
 		// prepareModelFromFile).
@@ -28,15 +28,15 @@ func (n *Node) configForLoadedModel(learned string) string {
 	return c.Text
 }
 
-// checkAddedColumns fails if the model in f, whose configuration is learned, has learned a column with another kind than the node
+// checkAddedColumns fails if the model in f, whose configuration is learned, has learned a column with another kind than the server
 // declares. Only the model knows that, so it is decoded into a second engine if there are such declarations.
-func (n *Node) checkAddedColumns(f *modelfile.File, learned *config.Value) error {
-	added := declared.Added(n.opts.Type, learned, n.config)
+func (s *Server) checkAddedColumns(f *modelfile.File, learned *config.Value) error {
+	added := declared.Added(s.opts.Type, learned, s.config)
 	if len(added) == 0 {
 		return nil
 	}
 
-	e, err := n.newEngine(declared.WithColumnsOf(n.config, learned), false)
+	e, err := s.newEngine(declared.WithColumnsOf(s.config, learned), false)
 	if err != nil {
 		return err
 	}
@@ -55,8 +55,8 @@ func (n *Node) checkAddedColumns(f *modelfile.File, learned *config.Value) error
 // retryIfColumnsChanged returns a handler that calls query, and calls it again if the model's column declarations have
 // changed meanwhile. A query decodes its data before it locks the model, so the model may have been replaced by one for
 // which the data must be decoded differently.
-func (n *Node) retryIfColumnsChanged(query rpc.Handler) rpc.Handler {
-	declarations := n.storedEngine.Declarations
+func (s *Server) retryIfColumnsChanged(query rpc.Handler) rpc.Handler {
+	declarations := s.storedEngine.Declarations
 	if !declarations.Variable() {
 		return query
 	}

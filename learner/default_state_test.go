@@ -28,7 +28,7 @@ func startDefault(t *testing.T, service *coordtest.Fake, dir string) *running {
 func defaultState(dir string) func(*Options) {
 	return func(o *Options) {
 		o.State, o.DefaultState = dir, true
-		o.CheckpointPeriod, o.FloorPeriod = 20*time.Millisecond, time.Millisecond
+		o.CheckpointPeriod, o.LowWaterMarkPeriod = 20*time.Millisecond, time.Millisecond
 	}
 }
 
@@ -51,7 +51,7 @@ func TestReplacedConfiguration(t *testing.T) {
 	poll.Until(t, "all have a change on disk", func() bool {
 		nodes[0].train(t, "old", "x", 1)
 		nodes[0].mix(t)
-		f, _, err := mix.ReadFloor(t.Context(), c, "classifier", "test")
+		f, _, err := mix.ReadLowWaterMark(t.Context(), c, "classifier", "test")
 		return err == nil && len(f.Changes) > 0
 	})
 	replace := func(text string) {

@@ -1,7 +1,7 @@
-// Package learner implements one server, which it calls a [Node]: it runs one engine with a network
+// Package learner implements one server, which it calls a [Server]: it runs one engine with a network
 // port, a configuration, model files and, optionally, a cluster. [Options] has its settings.
 //
-// # Running a node
+// # Running a server
 //
 //	n, err := learner.New(opts, classifier.New)
 //	err = n.Run(ctx)
@@ -11,13 +11,13 @@
 // and stops. Test only reads the configuration and creates the engine. Both
 // return nil or a *daemon.ExitError with the exit code of the process.
 //
-// In a cluster, the node opens its port first, is registered in the coordination tree, gets its
+// In a cluster, the server opens its port first, is registered in the coordination tree, gets its
 // configuration from there, and shares what it learns through package mix. One lifecycle state
 // decides whether it is ready, and which calls it executes.
 //
 // # The path of a call
 //
-// The hard part is that a node answers calls while it starts, catches up, hands its data over and stops. So every call first
+// The hard part is that a server answers calls while it starts, catches up, hands its data over and stops. So every call first
 // passes admission control (admit.go), which asks the lifecycle and the cluster's manifest whether the call may run now, must wait,
 // or should go to another server. Then it passes a fixed list of middleware layers (layers.go), such as ownership of keys and late
 // labels. The innermost handler decodes the call, runs the engine's handler, and journals its changes (handle.go, state.go). The
@@ -25,11 +25,11 @@
 //
 // # Packages
 //
-// The packages below this one form groups. The assembly imports the node and the engines, and the
-// node only the base. Each other group imports those after it. docs/architecture.md has the exact rules.
+// The packages below this one form groups. The assembly imports the server and the engines, and the
+// server only the base. Each other group imports those after it. docs/architecture.md has the exact rules.
 //
 //   - Assembly: engines lists all engines, and embedded runs one without a port.
-//   - Node and replication: this package, mix, changes, durable, journal, checkpoint, modelfile,
+//   - Server and replication: this package, mix, changes, durable, journal, checkpoint, modelfile,
 //     newmodel, packed and saves.
 //   - Engines: anomaly, bandit, burst, classifier, clustering, graph, nearestneighbor, recommender,
 //     regression, stat and weight. None imports another.

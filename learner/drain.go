@@ -11,11 +11,11 @@ import (
 )
 
 const (
-	// quietPeriod is the time without calls after which a node assumes that no
+	// quietPeriod is the time without calls after which a server assumes that no
 	// more will arrive. Proxies learn of changes much faster.
 	quietPeriod = 250 * time.Millisecond
 	// maxQuietWait is the maximum time to wait for a quietPeriod, because some
-	// clients may keep calling this node.
+	// clients may keep calling this server.
 	maxQuietWait      = 2 * time.Second
 	quietPollInterval = 10 * time.Millisecond
 
@@ -26,17 +26,17 @@ const (
 )
 
 // finishUpdates waits until the model no longer changes, so that the last MIX
-// covers every acknowledged update. Clients can no longer find the node, but it
+// covers every acknowledged update. Clients can no longer find the server, but it
 // answers all calls until none has arrived for a moment. Then it rejects
 // updates and still answers calls that only read.
-func (n *Node) finishUpdates(ctx context.Context) {
-	n.callTracker.awaitPauseInCalls(ctx)
-	n.life.End(lifecycle.Leaving)
-	n.callTracker.awaitUpdates(ctx)
+func (s *Server) finishUpdates(ctx context.Context) {
+	s.callTracker.awaitPauseInCalls(ctx)
+	s.life.End(lifecycle.Leaving)
+	s.callTracker.awaitUpdates(ctx)
 }
 
-// callTracker counts the calls in progress that change the model, so that a leaving node can wait for them. It uses
-// counters because a lock could deadlock: a call may wait for another server, which in turn calls this node.
+// callTracker counts the calls in progress that change the model, so that a leaving server can wait for them. It uses
+// counters because a lock could deadlock: a call may wait for another server, which in turn calls this server.
 type callTracker struct {
 	// updatesInFlight counts the calls in progress that the last MIX must wait for.
 	updatesInFlight atomic.Int64
@@ -45,7 +45,7 @@ type callTracker struct {
 	// all servers, such as clear and load.
 	modelChangesInFlight atomic.Int64
 
-	// extraQuietWait extends maxQuietWait. It is set before the node begins to leave.
+	// extraQuietWait extends maxQuietWait. It is set before the server begins to leave.
 	extraQuietWait time.Duration
 
 	// countsAllCalls is set once awaitPauseInCalls has begun. From then on, the field calls counts all calls of
@@ -61,7 +61,7 @@ func (d *callTracker) countCall() {
 	}
 }
 
-// countAsUpdate returns a handler that counts each call of h as an update in progress, for which a leaving node waits.
+// countAsUpdate returns a handler that counts each call of h as an update in progress, for which a leaving server waits.
 func (d *callTracker) countAsUpdate(h rpc.Handler) rpc.Handler {
 	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 		d.updatesInFlight.Add(1)

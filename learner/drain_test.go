@@ -37,7 +37,7 @@ func TestDrain(t *testing.T) {
 	})
 }
 
-// A node that has finished its updates still answers queries.
+// A server that has finished its updates still answers queries.
 func TestDrained(t *testing.T) {
 	nettest.Simulate(t, func(t *testing.T) {
 		r := startMember(t, newService(t, perceptron))
@@ -58,7 +58,7 @@ func TestDrained(t *testing.T) {
 	})
 }
 
-// Clients that call no other server do not keep a node from stopping.
+// Clients that call no other server do not keep a server from stopping.
 func TestDrainIsBounded(t *testing.T) {
 	nettest.Simulate(t, func(t *testing.T) {
 		r := startMember(t, newService(t, perceptron))
@@ -88,7 +88,7 @@ func drains(o *Options) { o.DrainTimeout = 10 * time.Second }
 func TestDrainLosesNothing(t *testing.T) {
 	ways := map[string]func(t *testing.T, m *running, remove func(path string)){
 		"stopped":      func(_ *testing.T, m *running, _ func(string)) { m.cancel() },
-		"node deleted": func(_ *testing.T, m *running, remove func(string)) { remove(nodesDir + "/" + m.opts.nodeID()) },
+		"node deleted": func(_ *testing.T, m *running, remove func(string)) { remove(nodesDir + "/" + m.opts.serverID()) },
 	}
 	for name, stop := range ways {
 		t.Run(name, func(t *testing.T) {
@@ -121,7 +121,7 @@ func TestDrainLosesNothing(t *testing.T) {
 					}
 				})
 				poll.Until(t, "b is not listed as active any more", func() bool {
-					return !strings.Contains(children(t, service, activesDir), b.opts.nodeID())
+					return !strings.Contains(children(t, service, activesDir), b.opts.serverID())
 				})
 				b.wait(t)
 				close(done)
@@ -143,7 +143,7 @@ func TestDrainLosesNothing(t *testing.T) {
 				if sum -= 0 + 1 + 2; sum != learned {
 					t.Errorf("%d were acknowledged, a has %d\n%s", learned, sum, b.log)
 				}
-				if got := children(t, service, nodesDir); got != "["+a.opts.nodeID()+"]" {
+				if got := children(t, service, nodesDir); got != "["+a.opts.serverID()+"]" {
 					t.Errorf("nodes %s", got)
 				}
 				b.log.inOrder(t, "stopping mixer thread", "active removed", "got ZooKeeper lock, starting mix",

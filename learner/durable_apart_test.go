@@ -35,7 +35,7 @@ func repeat(ctx context.Context, dir, id string) error {
 	if err != nil {
 		return err
 	}
-	s, _ := service.Lookup("classifier")
+	svc, _ := service.Lookup("classifier")
 	factory, _ := engines.Lookup("classifier")
 	log := slog.New(slog.DiscardHandler)
 	e, err := factory(parsed, engine.Env{ID: id, Now: time.Now, Log: log})
@@ -43,8 +43,8 @@ func repeat(ctx context.Context, dir, id string) error {
 		return err
 	}
 	return durable.New(durable.Options{
-		Dir: dir, Service: s, Engine: e, Model: new(sync.RWMutex), Config: parsed, Text: largeConfig, Now: time.Now, Log: log,
-	}).Repeat(ctx)
+		Dir: dir, Service: svc, Engine: e, Model: new(sync.RWMutex), Config: parsed, Text: largeConfig, Now: time.Now, Log: log,
+	}).Replay(ctx)
 }
 
 // learnWords trains a classifier with texts of new words, numbered from n, and returns the next

@@ -40,12 +40,12 @@ func stricterStore(t *testing.T, dir string, log *strings.Builder) *durable.Stor
 	if err != nil {
 		t.Fatal(err)
 	}
-	s, _ := service.Lookup("stat")
+	svc, _ := service.Lookup("stat")
 	factory, _ := engines.Lookup("stat")
 	logger := slog.New(slog.NewTextHandler(log, nil))
 	e := goldentest.Build(t, factory, statConfig, engine.Env{Now: time.Now, Log: logger})
 	return durable.New(durable.Options{
-		Dir: dir, Service: s, Engine: stricter{e}, Model: new(sync.RWMutex), Config: parsed, Text: statConfig, Now: time.Now, Log: logger,
+		Dir: dir, Service: svc, Engine: stricter{e}, Model: new(sync.RWMutex), Config: parsed, Text: statConfig, Now: time.Now, Log: logger,
 	})
 }
 
@@ -96,7 +96,7 @@ func TestReplayFailuresAreKept(t *testing.T) {
 	rewriteJournal(t, old, asFirstRelease)
 	for _, dir := range []string{crash(t, state), old} {
 		var log strings.Builder
-		if err := stricterStore(t, crash(t, dir), &log).Repeat(t.Context()); err == nil {
+		if err := stricterStore(t, crash(t, dir), &log).Replay(t.Context()); err == nil {
 			t.Error("another process has written a checkpoint without the calls")
 		}
 		store := stricterStore(t, dir, &log)

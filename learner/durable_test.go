@@ -74,13 +74,13 @@ func start(t testing.TB, typ, config, state string, now time.Time, change ...fun
 	for _, c := range change {
 		c(&o)
 	}
-	n, err := learner.New(o, factory)
+	srv, err := learner.New(o, factory)
 	if err != nil {
 		t.Fatal(err)
 	}
 	var ctx context.Context
 	ctx, s.cancel = context.WithCancel(context.Background())
-	go func() { s.result <- n.Run(ctx) }()
+	go func() { s.result <- srv.Run(ctx) }()
 	t.Cleanup(func() { s.stop(t) })
 	select {
 	case <-serving:

@@ -10,7 +10,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord/records/versions"
 )
 
-// exportCopy holds an in-memory copy of a standalone node's model while a command downloads it, so that an export needs
+// exportCopy holds an in-memory copy of a standalone server's model while a command downloads it, so that an export needs
 // neither an archived version nor disk space.
 type exportCopy struct {
 	mu sync.Mutex
@@ -29,19 +29,19 @@ const exportIdleTimeout = time.Minute
 // copyModel copies the model in memory for a command that exports it, and returns the id and size with which the
 // command downloads the copy. It drops any earlier copy. It handles versions.MethodCopy.
 func (h *versionHistory) copyModel(ctx context.Context, _ versions.Request) (versions.Copy, error) {
-	n, e := h.n, &h.exports
-	if err := n.checkReady(); err != nil {
+	s, e := h.n, &h.exports
+	if err := s.checkReady(); err != nil {
 		return versions.Copy{}, err
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.drop()
-	if n.durable != nil {
-		if err := n.durable.CheckMemory(); err != nil {
+	if s.durable != nil {
+		if err := s.durable.CheckMemory(); err != nil {
 			return versions.Copy{}, err
 		}
 	}
-	head, model, err := n.packModelWithFileHeader(ctx, "export")
+	head, model, err := s.packModelWithFileHeader(ctx, "export")
 	if err != nil {
 		return versions.Copy{}, err
 	}

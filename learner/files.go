@@ -47,7 +47,7 @@ type saveOrLoadRecord struct {
 	path, id string
 }
 
-// pathFor returns the path of this node's model file for id, or an error if id is not valid.
+// pathFor returns the path of this server's model file for id, or an error if id is not valid.
 func (m *modelFiles) pathFor(id string) (string, error) {
 	if id == "" {
 		return "", &modelfile.Error{Text: "empty id is not allowed"}
@@ -60,7 +60,7 @@ func (m *modelFiles) pathFor(id string) (string, error) {
 	return m.Prefix + id + ".jubatus", nil
 }
 
-// lastLoaded returns the path of the last file that the node has loaded, if it has loaded any.
+// lastLoaded returns the path of the last file that the server has loaded, if it has loaded any.
 func (m *modelFiles) lastLoaded() (path string, ok bool) {
 	if last := m.loaded.Load(); last != nil {
 		return last.path, true
@@ -68,8 +68,8 @@ func (m *modelFiles) lastLoaded() (path string, ok bool) {
 	return "", false
 }
 
-// findPath returns the path of the model file to load for id. If this node has no such file, but exactly one other node
-// has, it returns that node's file: this node may have had another address when it saved the model.
+// findPath returns the path of the model file to load for id. If this server has no such file, but exactly one other server
+// has, it returns that server's file: this server may have had another address when it saved the model.
 func (m *modelFiles) findPath(id string) (string, error) {
 	own, err := m.pathFor(id)
 	if err != nil {
@@ -101,69 +101,69 @@ func (m *modelFiles) findPath(id string) (string, error) {
 }
 
 // save handles the method save, which writes the model to a file.
-func (n *Node) save(c *engine.Call) error {
+func (s *Server) save(c *engine.Call) error {
 	id, err := c.Args.String()
 	if err != nil {
 		return err
 	}
 	if receive := export.From(c.Context); receive != nil {
 		c.Out = mpack.AppendMapHeader(c.Out, 0)
-		return n.exportTo(c.Context, id, receive)
+		return s.exportTo(c.Context, id, receive)
 	}
 
-	write := func() (string, error) { return n.saveAs(c.Context, id) }
-	path, err := member.Save(c.Context, n.membershipProtocol(), id, optional.SaveNumber(c.Args), write)
+	write := func() (string, error) { return s.saveAs(c.Context, id) }
+	path, err := member.Save(c.Context, s.membershipProtocol(), id, optional.SaveNumber(c.Args), write)
 	if err != nil {
 		return err
 	}
-	c.Out = mpack.AppendRaw(mpack.AppendRaw(mpack.AppendMapHeader(c.Out, 1), n.opts.nodeID()), path)
+	c.Out = mpack.AppendRaw(mpack.AppendRaw(mpack.AppendMapHeader(c.Out, 1), s.opts.serverID()), path)
 	return nil
 }
 
 // handlePreSaveMixRequest handles optional.MethodShare, by which a proxy asks for a MIX before it saves all servers.
-func (n *Node) handlePreSaveMixRequest(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
-	if err := n.checkReady(); err != nil {
+func (s *Server) handlePreSaveMixRequest(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
+	if err := s.checkReady(); err != nil {
 		return nil, err
 	}
 
 	// If the servers do not share their updates promptly, the user has chosen when they mix, with --interval_sec and
 	// --interval_count. Respect that, and skip the MIX before the save.
-	scheduled := !n.opts.Prompt
+	scheduled := !s.opts.Prompt
 	// If the service divides its rows among the servers, each row stays on the servers that own it, so a MIX would not
 	// add them to the saved files.
-	keepsRows := n.service.Divided && n.service.Ring
+	keepsRows := s.service.Divided && s.service.Ring
 	if scheduled || keepsRows {
 		return mpack.AppendBool(out, false), nil
 	}
-	result, err := n.server.Call(ctx, "do_mix", req.Params)
+	result, err := s.rpcServer.Call(ctx, "do_mix", req.Params)
 	return append(out, result...), err
 }
 
-// saveAs writes the model to this node's file for id, and returns its path.
-func (n *Node) saveAs(ctx context.Context, id string) (string, error) {
-	path, err := n.files.pathFor(id)
+// saveAs writes the model to this server's file for id, and returns its path.
+func (s *Server) saveAs(ctx context.Context, id string) (string, error) {
+	path, err := s.files.pathFor(id)
 	if err != nil {
 		return "", err
 	}
-	n.log.Info("starting save to " + path)
+	s.log.Info("starting save to " + path)
 	var system modelfile.System
 
 	// A load or clear can change the column declarations during the save. The file is then written again, so that its
 	// configuration fits its model.
-	for current := false; !current; current = system.Config == n.modelConfig() {
-		system = n.newFileMetadata(id)
-		if err := n.files.Save(ctx, path, system); err != nil {
+	for current := false; !current; current = system.Config == s.modelConfig() {
+		system = s.newFileMetadata(id)
+		if err := s.files.Save(ctx, path, system); err != nil {
 			return "", err
 		}
 	}
-	n.files.saved.Store(&saveOrLoadRecord{system.Time, path, id})
-	n.log.Info("saved to " + path)
+	s.files.saved.Store(&saveOrLoadRecord{system.Time, path, id})
+	s.log.Info("saved to " + path)
 	return path, nil
 }
 
 // exportTo passes the contents of a model file with the given id to receive, without writing it.
-func (n *Node) exportTo(ctx context.Context, id string, receive export.Receiver) error {
-	head, model, err := n.packModelWithFileHeader(ctx, id)
+func (s *Server) exportTo(ctx context.Context, id string, receive export.Receiver) error {
+	head, model, err := s.packModelWithFileHeader(ctx, id)
 	if err != nil {
 		return err
 	}
@@ -175,13 +175,13 @@ func (n *Node) exportTo(ctx context.Context, id string, receive export.Receiver)
 
 // packModelWithFileHeader packs the model in memory, and returns the header and the contents of a model file with the
 // given id. The caller must release model.
-func (n *Node) packModelWithFileHeader(ctx context.Context, id string) (head []byte, model *packed.Copy, err error) {
+func (s *Server) packModelWithFileHeader(ctx context.Context, id string) (head []byte, model *packed.Copy, err error) {
 	for {
-		system := n.newFileMetadata(id)
-		if model, err = n.files.Copies.Get(ctx); err != nil {
+		system := s.newFileMetadata(id)
+		if model, err = s.files.Copies.Get(ctx); err != nil {
 			return nil, nil, err
 		}
-		if system.Config == n.modelConfig() {
+		if system.Config == s.modelConfig() {
 			return modelfile.Head(system, model.Bytes), model, nil
 		}
 		// A load or clear has changed the model's configuration meanwhile, so the header would not fit the copy. Try
@@ -191,94 +191,94 @@ func (n *Node) packModelWithFileHeader(ctx context.Context, id string) (head []b
 }
 
 // newFileMetadata returns the metadata for a file with the present model and the given id.
-func (n *Node) newFileMetadata(id string) modelfile.System {
-	return modelfile.System{Time: n.opts.Now().Unix(), Type: n.opts.Type, ID: id, Config: n.modelConfig()}
+func (s *Server) newFileMetadata(id string) modelfile.System {
+	return modelfile.System{Time: s.opts.Now().Unix(), Type: s.opts.Type, ID: id, Config: s.modelConfig()}
 }
 
 // load handles the method load, which replaces the model with a saved one. If
 // it fails, the model is unchanged.
-func (n *Node) load(c *engine.Call) error {
+func (s *Server) load(c *engine.Call) error {
 	id, err := c.Args.String()
 	if err != nil {
 		return err
 	}
-	if err = n.membershipProtocol().LoadSaved(c.Context, id, func() error { return n.loadSavedModelLocally(c.Context, id) }); err == nil {
+	if err = s.membershipProtocol().LoadSaved(c.Context, id, func() error { return s.loadSavedModelLocally(c.Context, id) }); err == nil {
 		c.Out = mpack.AppendBool(c.Out, true)
 	}
 	return err
 }
 
-// loadSavedModelLocally replaces the model of this node alone by that of its file for id. It is used if there is no
+// loadSavedModelLocally replaces the model of this server alone by that of its file for id. It is used if there is no
 // manifest.
-func (n *Node) loadSavedModelLocally(ctx context.Context, id string) error {
-	path, err := n.files.findPath(id)
+func (s *Server) loadSavedModelLocally(ctx context.Context, id string) error {
+	path, err := s.files.findPath(id)
 	if err != nil {
 		return err
 	}
-	if n.history != nil && n.durable != nil {
-		_, err := n.history.replace(ctx, incomingModelFile{path: path, cause: versions.Load})
+	if s.history != nil && s.durable != nil {
+		_, err := s.history.replace(ctx, incomingModelFile{path: path, cause: versions.Load})
 		return err
 	}
-	n.files.loadLock.Lock()
-	defer n.files.loadLock.Unlock()
-	n.log.Info("starting load from " + path)
+	s.files.loadLock.Lock()
+	defer s.files.loadLock.Unlock()
+	s.log.Info("starting load from " + path)
 	f, err := modelfile.ReadSaved(path)
 	if err != nil {
 		return err
 	}
-	return n.replaceModelFromFile(f, path, changes.Model.Cleared)
+	return s.replaceModelFromFile(f, path, changes.ModelVersion.Cleared)
 }
 
 // loadBackup replaces the model by the one in file, the content of a model file from a backup. It implements
-// mix.Node.Load.
-func (n *Node) loadBackup(file []byte, replaced func(before changes.Model) changes.Model) error {
-	if err := n.journal.Ready(); err != nil {
+// mix.Server.Load.
+func (s *Server) loadBackup(file []byte, replaced func(before changes.ModelVersion) changes.ModelVersion) error {
+	if err := s.journal.Ready(); err != nil {
 		return err
 	}
-	n.files.loadLock.Lock()
-	defer n.files.loadLock.Unlock()
+	s.files.loadLock.Lock()
+	defer s.files.loadLock.Unlock()
 	f, err := modelfile.Parse(file)
 	if err == nil {
-		err = n.replaceModelFromFile(f, "a backup", replaced)
+		err = s.replaceModelFromFile(f, "a backup", replaced)
 	}
 	if err == nil {
-		n.countUpdate(1)
-		n.cluster.mixer.Replaced()
+		s.countUpdate(1)
+		s.cluster.mixer.Replaced()
 	}
 	return err
 }
 
 // replaceModelFromFile replaces the model by that of f. path names f in the log. replaced returns the new model's
-// version, as in mix.Node.Load.
-func (n *Node) replaceModelFromFile(f *modelfile.File, path string, replaced func(before changes.Model) changes.Model) error {
-	commit, err := n.prepareModelFromFile(f, path)
+// version, as in mix.Server.Load.
+func (s *Server) replaceModelFromFile(f *modelfile.File, path string, replaced func(before changes.ModelVersion) changes.ModelVersion) error {
+	commit, err := s.prepareModelFromFile(f, path)
 	if err != nil {
 		return err
 	}
 	replace := func() {
 		commit()
-		n.replica.Replace(nil, replaced(n.replica.Version()))
+		s.replica.Replace(nil, replaced(s.replica.Version()))
 	}
-	return n.journal.Replace(context.Background(), len(f.User), replace)
+	return s.journal.Replace(context.Background(), len(f.User), replace)
 }
 
-// prepareModelFromFile checks and decodes the model in f, without changing the node. The returned function commit
+// prepareModelFromFile checks and decodes the model in f, without changing the server. The returned function commit
 // installs that model, and its caller must hold the model's lock. path names f in the log.
-func (n *Node) prepareModelFromFile(f *modelfile.File, path string) (commit func(), err error) {
-	r, err := n.checkedModelReader(f)
+func (s *Server) prepareModelFromFile(f *modelfile.File, path string) (commit func(), err error) {
+	r, err := s.checkedModelReader(f)
 	if err != nil {
 		return nil, err
 	}
-	notFinite := finite.Scan(n.opts.Type, r.Rest())
-	replace, err := n.storedEngine.Unpack(&r, engine.FromFile)
+	notFinite := finite.Scan(s.opts.Type, r.Rest())
+	replace, err := s.storedEngine.Unpack(&r, engine.FromFile)
 	if err != nil {
 		return nil, modelfile.Broken(err)
 	}
 	learned, _ := config.Parse([]byte(f.System.Config)) // cannot fail: checkedModelReader has checked the configuration
-	if err := n.checkAddedColumns(f, learned); err != nil {
+	if err := s.checkAddedColumns(f, learned); err != nil {
 		return nil, err
 	}
-	declarations := n.storedEngine.Declarations
+	declarations := s.storedEngine.Declarations
 	own, err := declarations.For(f.System.Config)
 	if err != nil {
 		return nil, modelfile.Broken(err)
@@ -290,25 +290,25 @@ func (n *Node) prepareModelFromFile(f *modelfile.File, path string) (commit func
 		replace()
 		declarations.Use(own)
 		if notFinite != nil {
-			n.dropNonFiniteModelValues(path, notFinite)
+			s.dropNonFiniteModelValues(path, notFinite)
 		}
-		if e := n.capabilities.Leftovers; e != nil {
+		if e := s.capabilities.Leftovers; e != nil {
 			e.DropLeftovers()
 		}
-		n.sizeLimiter.noteModelReplaced()
-		n.secondCopies.mayBeMissing.Store(true)
-		n.files.loaded.Store(&saveOrLoadRecord{n.opts.Now().Unix(), path, id})
-		n.log.Info("loaded from " + path)
-		declarations.Report(n.log, learned)
+		s.sizeLimiter.noteModelReplaced()
+		s.secondCopies.mayBeMissing.Store(true)
+		s.files.loaded.Store(&saveOrLoadRecord{s.opts.Now().Unix(), path, id})
+		s.log.Info("loaded from " + path)
+		declarations.Report(s.log, learned)
 	}, nil
 }
 
-// checkedModelReader returns a reader for the model in f, or an error if its type or configuration does not fit the node.
-func (n *Node) checkedModelReader(f *modelfile.File) (mpack.Reader, error) {
-	err := f.CheckType(n.opts.Type)
-	if err == nil && !n.isCompatibleConfig(f.System.Config) {
+// checkedModelReader returns a reader for the model in f, or an error if its type or configuration does not fit the server.
+func (s *Server) checkedModelReader(f *modelfile.File) (mpack.Reader, error) {
+	err := f.CheckType(s.opts.Type)
+	if err == nil && !s.isCompatibleConfig(f.System.Config) {
 		// Check returns the original Jubatus's message for the mismatch.
-		err = f.Check(n.opts.Type, n.configText, n.config)
+		err = f.Check(s.opts.Type, s.configText, s.config)
 	}
 	if err != nil {
 		return mpack.Reader{}, err
@@ -316,21 +316,21 @@ func (n *Node) checkedModelReader(f *modelfile.File) (mpack.Reader, error) {
 	return f.Model()
 }
 
-// loadsModelUnaltered reports whether loading f would give the node exactly the model in f. It would not if the
+// loadsModelUnaltered reports whether loading f would give the server exactly the model in f. It would not if the
 // engine generates ids, because the engine keeps its own id counter, or if f has NaNs or infinities, which are dropped.
-func (n *Node) loadsModelUnaltered(f *modelfile.File) bool {
+func (s *Server) loadsModelUnaltered(f *modelfile.File) bool {
 	model, err := f.Model()
-	return err == nil && !n.service.IDs && finite.Scan(n.opts.Type, model.Rest()) == nil
+	return err == nil && !s.service.IDs && finite.Scan(s.opts.Type, model.Rest()) == nil
 }
 
-// loadIntoScratchEngine returns a second engine with the model in f, without changing the node's own. It returns nil if
-// loading f would not give the node exactly that model. It implements member.Server.Scratch.
-func (n *Node) loadIntoScratchEngine(f *modelfile.File) (engine.Engine, error) {
-	r, err := n.checkedModelReader(f)
-	if err != nil || !n.loadsModelUnaltered(f) {
+// loadIntoScratchEngine returns a second engine with the model in f, without changing the server's own. It returns nil if
+// loading f would not give the server exactly that model. It implements member.Server.Scratch.
+func (s *Server) loadIntoScratchEngine(f *modelfile.File) (engine.Engine, error) {
+	r, err := s.checkedModelReader(f)
+	if err != nil || !s.loadsModelUnaltered(f) {
 		return nil, err
 	}
-	e, err := n.newEngine(n.config, false)
+	e, err := s.newEngine(s.config, false)
 	if err != nil {
 		return nil, err
 	}
@@ -345,7 +345,7 @@ func (n *Node) loadIntoScratchEngine(f *modelfile.File) (engine.Engine, error) {
 
 // getConfig handles the method get_config, which returns the text of the configuration with the model's column
 // declarations.
-func (n *Node) getConfig(c *engine.Call) error {
-	c.Out = mpack.AppendRaw(c.Out, n.modelConfig())
+func (s *Server) getConfig(c *engine.Call) error {
+	c.Out = mpack.AppendRaw(c.Out, s.modelConfig())
 	return nil
 }

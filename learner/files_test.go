@@ -33,8 +33,8 @@ func TestSaveAndLoad(t *testing.T) {
 	r.must(t, "push", "", "k", 1.5)
 
 	const id = "a b..~"
-	path := filepath.Join(r.opts.DataDir, r.opts.nodeID()+"_stat_"+id+".jubatus")
-	want := goldentest.Map{{Key: r.opts.nodeID(), Value: path}}
+	path := filepath.Join(r.opts.DataDir, r.opts.serverID()+"_stat_"+id+".jubatus")
+	want := goldentest.Map{{Key: r.opts.serverID(), Value: path}}
 	if diff := cmp.Diff(goldentest.Value(want), r.must(t, "save", "", id)); diff != "" {
 		t.Errorf("save (-want +got):\n%s", diff)
 	}
@@ -83,7 +83,7 @@ func TestLoadFromOtherAddress(t *testing.T) {
 	r.must(t, "save", "", "x")
 	r.must(t, "clear", "")
 	file := func(id string) string { return filepath.Join(r.opts.DataDir, id+"_stat_x.jubatus") }
-	own, other := file(r.opts.nodeID()), file("10.0.0.1_9199")
+	own, other := file(r.opts.serverID()), file("10.0.0.1_9199")
 	if err := os.Rename(own, other); err != nil {
 		t.Fatal(err)
 	}

@@ -24,7 +24,7 @@ type graphs []*running
 // do calls the servers of a node like a proxy, and returns how many have answered.
 func (g graphs) do(t *testing.T, id, method string, args ...goldentest.Value) (answered int) {
 	t.Helper()
-	for _, o := range g.homes(t, id) {
+	for _, o := range g.owners(t, id) {
 		if _, err := g[0].cluster.Call(t.Context(), o, method, encoded(append([]goldentest.Value{id}, args...))...); err == nil {
 			answered++
 		}
@@ -39,13 +39,13 @@ func encoded(args []goldentest.Value) (list [][]byte) {
 	return list
 }
 
-func (g graphs) homes(t *testing.T, id string) []engine.Peer {
+func (g graphs) owners(t *testing.T, id string) []engine.Peer {
 	t.Helper()
-	homes, err := g[0].cluster.Owners(t.Context(), []byte(id), 2)
+	owners, err := g[0].cluster.Owners(t.Context(), []byte(id), 2)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return homes
+	return owners
 }
 
 // settle waits until all nodes are active, know each other and answer reads.
@@ -113,7 +113,7 @@ func TestGraphServersReturn(t *testing.T) {
 		nodes = append(nodes, member(state))
 		nodes.settle(t)
 		for _, id := range ids {
-			for _, o := range nodes.homes(t, id) {
+			for _, o := range nodes.owners(t, id) {
 				answer, err := nodes[0].cluster.Call(t.Context(), o, "get_node", encoded([]goldentest.Value{id, true})...)
 				if err != nil {
 					t.Errorf("node %s on %s: %v", id, o.Addr, err)
@@ -150,8 +150,8 @@ func TestOwnerResignsDuringAnUpdate(t *testing.T) {
 		time.Sleep(2 * time.Minute) // until no further comparison is due
 
 		const id = "7"
-		home := nodes.homes(t, id)[0]
-		owner := nodes[slices.IndexFunc(nodes, func(r *running) bool { return r.addr() == home.Addr })]
+		first := nodes.owners(t, id)[0]
+		owner := nodes[slices.IndexFunc(nodes, func(r *running) bool { return r.addr() == first.Addr })]
 		ring := owner.cluster.handover
 
 		graph, _ := service.Lookup("graph")

@@ -22,7 +22,7 @@ import (
 // sizeLimiter limits the size of the model: updates fail while it is too large. The size is the live heap after a
 // garbage collection, less temporary memory such as that of requests.
 //
-// In a cluster, the next MIX adds what all nodes have learned. So each node may use only its share of the memory that
+// In a cluster, the next MIX adds what all servers have learned. So each server may use only its share of the memory that
 // was left below the limit after the last MIX.
 //
 // A model that keeps itself within the limit is only measured. It reports by itself when it cannot grow.
@@ -44,7 +44,7 @@ type sizeLimiter struct {
 	// fullErr is the error for updates while the model is full.
 	fullErr atomic.Pointer[error]
 
-	// awaitsMix is set while the node has used up its share of the remaining memory, and refuses updates until the next
+	// awaitsMix is set while the server has used up its share of the remaining memory, and refuses updates until the next
 	// MIX.
 	awaitsMix atomic.Bool
 
@@ -61,18 +61,18 @@ type sizeLimiter struct {
 	// roundsAtLastCheck is the number of rounds of MIX at the last check.
 	roundsAtLastCheck uint64
 
-	// sizeAtLastMix is the model's size at the last check at which a MIX had just ended, or the node had nothing left
+	// sizeAtLastMix is the model's size at the last check at which a MIX had just ended, or the server had nothing left
 	// to share.
 	sizeAtLastMix int64
 }
 
-// mixSummary is what sizeLimiter needs to know about MIX. It is zero for a standalone node.
+// mixSummary is what sizeLimiter needs to know about MIX. It is zero for a standalone server.
 type mixSummary struct {
-	// peers counts the other nodes, and rounds the rounds of MIX so far.
+	// peers counts the other servers, and rounds the rounds of MIX so far.
 	peers  int
 	rounds uint64
 
-	// hasUnsharedUpdates is set if the node has learned something that no MIX has shared yet.
+	// hasUnsharedUpdates is set if the server has learned something that no MIX has shared yet.
 	hasUnsharedUpdates bool
 }
 
@@ -101,14 +101,14 @@ const (
 	// fastSizeCheckPeriod takes the place of sizeCheckPeriod while the heap changes quickly in relation to the limit.
 	fastSizeCheckPeriod = sizeCheckPeriod / 10
 	// idleSizeCheckPeriod replaces sizeCheckPeriod after quietChecksUntilIdle checks without an update. Only other
-	// nodes can then change the model, and the next update ends the wait.
+	// servers can then change the model, and the next update ends the wait.
 	idleSizeCheckPeriod  = 10 * time.Second
 	quietChecksUntilIdle = 8
 	// gcTimeDivisor limits garbage collections for measuring to 1/gcTimeDivisor of
 	// the time.
 	gcTimeDivisor = 10
 	// maxCollectionInterval is the longest time between two forced garbage collections while the heap is large. They
-	// are needed even if no client has deleted data, because other nodes can shrink the model, too.
+	// are needed even if no client has deleted data, because other servers can shrink the model, too.
 	maxCollectionInterval = time.Minute
 )
 
@@ -231,7 +231,7 @@ func (g *sizeLimiter) modelFullError() error {
 }
 
 // sizeAfterMix estimates the model's size after the next MIX from size, its present size in bytes. It assumes that each
-// peer has added as much since the last MIX as this node has.
+// peer has added as much since the last MIX as this server has.
 func (g *sizeLimiter) sizeAfterMix(size int64, s mixSummary) int64 {
 	return size + int64(s.peers)*max(size-g.sizeAtLastMix, 0)
 }
@@ -285,36 +285,36 @@ func (g *sizeLimiter) delegateLimitToEngine(e bounded.Engine, model *sync.RWMute
 }
 
 // temporaryBytes returns the number of bytes on the heap that will be released soon.
-func (n *Node) temporaryBytes() int64 {
-	copies := n.files.Copies.Size() + n.journal.Copies()
-	if n.cluster != nil {
-		copies += n.cluster.mixer.Stats().Copies
+func (s *Server) temporaryBytes() int64 {
+	copies := s.files.Copies.Size() + s.journal.Copies()
+	if s.cluster != nil {
+		copies += s.cluster.mixer.Stats().Copies
 	}
-	return int64(copies) + n.opts.Limits.Memory.Stats().Used
+	return int64(copies) + s.opts.Limits.Memory.Stats().Used
 }
 
 // currentMixSummary returns what the size limiter needs to know about MIX: the number of peers and rounds, and whether
-// the node has unshared updates.
-func (n *Node) currentMixSummary() mixSummary {
-	c := n.cluster
+// the server has unshared updates.
+func (s *Server) currentMixSummary() mixSummary {
+	c := s.cluster
 	if c == nil {
 		return mixSummary{}
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), sizeCheckPeriod)
 	defer cancel()
-	// The error can be ignored: without the list of nodes, there is no MIX that could enlarge the model.
+	// The error can be ignored: without the list of servers, there is no MIX that could enlarge the model.
 	nodes, _ := c.view.Nodes(ctx, coord.NodesPath(c.Type, c.Name))
 	stats := c.mixer.Stats()
 	return mixSummary{peers: max(len(nodes)-1, 0), rounds: stats.Rounds, hasUnsharedUpdates: stats.Unshared > 0}
 }
 
 // isLoadingModel reports whether another model is being loaded.
-func (n *Node) isLoadingModel() bool {
-	c := n.cluster
+func (s *Server) isLoadingModel() bool {
+	c := s.cluster
 	replacedByCluster := c != nil && (!c.mixer.Active() || c.membership.Staging.Load())
-	if replacedByCluster || !n.files.loadLock.TryLock() {
+	if replacedByCluster || !s.files.loadLock.TryLock() {
 		return true
 	}
-	n.files.loadLock.Unlock()
+	s.files.loadLock.Unlock()
 	return false
 }

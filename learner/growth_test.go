@@ -79,7 +79,7 @@ func TestGrowthCollections(t *testing.T) {
 	})
 }
 
-// Nodes that learn different data between two MIXes stay within the limit together.
+// Servers that learn different data between two MIXes stay within the limit together.
 func TestGrowthInCluster(t *testing.T) {
 	g := sizeLimiter{max: 100}
 	for i, step := range []struct {

@@ -48,10 +48,10 @@ const (
 	activesDir = "/jubatus/actors/classifier/test/actives"
 	configPath = "/jubatus/config/classifier/test"
 	perceptron = `{"method":"perceptron","converter":{"num_rules":[{"key":"*","type":"num"}]}}`
-	configText = "{ \"window_size\": 128 }\ntrailing junk\n" // of a stat node
+	configText = "{ \"window_size\": 128 }\ntrailing junk\n" // of a stat server
 )
 
-// factories are the engines of test nodes. That of type stat is a fake.
+// factories are the engines of test servers. That of type stat is a fake.
 var factories = map[string]engine.Factory{
 	"regression": regression.New,
 	"classifier": classifier.New, "clustering": clustering.New,
@@ -109,9 +109,9 @@ func (j *journal) inOrder(t *testing.T, texts ...string) {
 	}
 }
 
-// running is a node that is running or starting.
+// running is a server that is running or starting.
 type running struct {
-	*Node
+	*Server
 	coordinator *coordtest.FakeClient // nil: standalone
 	log         *journal
 	client      *rpc.Client
@@ -120,7 +120,7 @@ type running struct {
 	agentState  *statedir.State // may be nil
 }
 
-// prepare makes a standalone node of type stat, on a free port, that does not run
+// prepare makes a standalone server of type stat, on a free port, that does not run
 // yet.
 func prepare(t testing.TB, change ...func(*Options)) *running {
 	t.Helper()
@@ -139,13 +139,13 @@ func prepare(t testing.TB, change ...func(*Options)) *running {
 		c(&o)
 	}
 	var err error
-	if r.Node, err = New(o, factories[o.Type]); err != nil {
+	if r.Server, err = New(o, factories[o.Type]); err != nil {
 		t.Fatal(err)
 	}
 	return r
 }
 
-// start runs a standalone node until the test ends.
+// start runs a standalone server until the test ends.
 func start(t *testing.T, change ...func(*Options)) *running {
 	t.Helper()
 	r := prepare(t, change...)
@@ -153,7 +153,7 @@ func start(t *testing.T, change ...func(*Options)) *running {
 	return r
 }
 
-// prepareMember makes a node of the cluster classifier/test that does not run
+// prepareMember makes a server of the cluster classifier/test that does not run
 // yet. MIX does not start by itself.
 func prepareMember(t testing.TB, service *coordtest.Fake, change ...func(*Options)) *running {
 	t.Helper()
@@ -170,7 +170,7 @@ func prepareMember(t testing.TB, service *coordtest.Fake, change ...func(*Option
 	return r
 }
 
-// startMember runs a node of a cluster until the test ends and waits until it is
+// startMember runs a server of a cluster until the test ends and waits until it is
 // active.
 func startMember(t testing.TB, service *coordtest.Fake, change ...func(*Options)) *running {
 	t.Helper()
@@ -180,7 +180,7 @@ func startMember(t testing.TB, service *coordtest.Fake, change ...func(*Options)
 	return r
 }
 
-// run runs a node until the test ends.
+// run runs a server until the test ends.
 func (r *running) run(t testing.TB) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
@@ -194,7 +194,7 @@ func (r *running) run(t testing.TB) {
 	r.client = r.dial(t)
 }
 
-// fails runs a node that must not start.
+// fails runs a server that must not start.
 func (r *running) fails(t *testing.T) {
 	t.Helper()
 	var exit *daemon.ExitError
@@ -210,23 +210,23 @@ func (r *running) waitActive(t testing.TB, service *coordtest.Fake) {
 	t.Helper()
 	look := service.Open()
 	defer look.Close()
-	poll.Until(t, r.opts.nodeID()+" is active and current", func() bool {
+	poll.Until(t, r.opts.serverID()+" is active and current", func() bool {
 		_, err := look.Get(t.Context(), coord.ActivePath(r.opts.Type, r.opts.Name, r.cluster.self))
-		// The entry exists before the node has received the answer that says so.
+		// The entry exists before the server has received the answer that says so.
 		return err == nil && r.status(t)["linear_mixer.is_obsolete"] == "0" && r.cluster.mixer.Active()
 	})
 	// Its first MIX could include some of the next updates.
-	poll.Until(t, r.opts.nodeID()+" has mixed", func() bool { return r.log.count(".... mix done") > 0 })
+	poll.Until(t, r.opts.serverID()+" has mixed", func() bool { return r.log.count(".... mix done") > 0 })
 }
 
-// stop stops the node gracefully. A second stop does nothing.
+// stop stops the server gracefully. A second stop does nothing.
 func (r *running) stop(t testing.TB) {
 	t.Helper()
 	r.cancel()
 	r.wait(t)
 }
 
-// wait waits for the end of the node, which must be a graceful one.
+// wait waits for the end of the server, which must be a graceful one.
 func (r *running) wait(t testing.TB) {
 	t.Helper()
 	select {
@@ -294,7 +294,7 @@ func (r *running) mix(t testing.TB) {
 func (r *running) status(t testing.TB) map[string]string {
 	t.Helper()
 	all := r.must(t, "get_status", "").(goldentest.Map)
-	if len(all) != 1 || all[0].Key != r.opts.nodeID() {
+	if len(all) != 1 || all[0].Key != r.opts.serverID() {
 		t.Fatalf("get_status = %v", all)
 	}
 	status := map[string]string{}
@@ -309,7 +309,7 @@ func (r *running) status(t testing.TB) map[string]string {
 	return status
 }
 
-// caller returns the node as a goldentest.Caller.
+// caller returns the server as a goldentest.Caller.
 func (r *running) caller(t testing.TB) goldentest.Caller {
 	return func(method string, params []byte) ([]byte, error) {
 		args := mpack.NewReader(params)
@@ -350,7 +350,7 @@ func newService(t testing.TB, cfg string) *coordtest.Fake {
 	return service
 }
 
-// configFile gives a node its own configuration.
+// configFile gives a server its own configuration.
 func configFile(t testing.TB, text string) func(*Options) {
 	path := filepath.Join(t.TempDir(), "own.json")
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {

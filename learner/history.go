@@ -16,12 +16,12 @@ import (
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
-// versionHistory manages the archived versions of a standalone node's model. In a cluster, agents manage them.
+// versionHistory manages the archived versions of a standalone server's model. In a cluster, agents manage them.
 type versionHistory struct {
-	n        *Node
+	n        *Server
 	archiver versions.Archiver
 
-	// settings is set before the node serves. Its retention policy does not change afterwards. Its other fields are
+	// settings is set before the server serves. Its retention policy does not change afterwards. Its other fields are
 	// guarded by the lock that archiver.Begin takes.
 	settings versions.Standalone
 
@@ -34,24 +34,24 @@ type versionHistory struct {
 	exports       exportCopy
 }
 
-// standaloneID is the id under which a standalone node stores the versions of its model.
+// standaloneID is the id under which a standalone server stores the versions of its model.
 const standaloneID = "model"
 
 // registerVersionMethods registers the methods for versions.
-func (n *Node) registerVersionMethods() {
-	if n.cluster != nil {
-		versions.Handle(n.server, versions.MethodReport, n.handleVersionReport)
+func (s *Server) registerVersionMethods() {
+	if s.cluster != nil {
+		versions.Handle(s.rpcServer, versions.MethodReport, s.handleVersionReport)
 		return
 	}
-	h := &versionHistory{n: n, archiver: versions.Archiver{Store: n.opts.Versions.Store, ID: standaloneID}, modelReplaced: make(chan struct{}, 1)}
+	h := &versionHistory{n: s, archiver: versions.Archiver{Store: s.opts.Versions.Store, ID: standaloneID}, modelReplaced: make(chan struct{}, 1)}
 	h.lastReplacement.Store(new(versions.Replacement))
-	n.history = h
-	versions.Handle(n.server, versions.MethodList, h.list)
-	versions.Handle(n.server, versions.MethodKeep, h.archiveForExport)
-	versions.Handle(n.server, versions.MethodRollback, h.rollback)
-	versions.Handle(n.server, versions.MethodCopy, h.copyModel)
-	versions.HandleUpload(n.server, h.appendUploadPart)
-	versions.HandleRead(n.server, func(r versions.Request, part []byte) (int, error) {
+	s.history = h
+	versions.Handle(s.rpcServer, versions.MethodList, h.list)
+	versions.Handle(s.rpcServer, versions.MethodKeep, h.archiveForExport)
+	versions.Handle(s.rpcServer, versions.MethodRollback, h.rollback)
+	versions.Handle(s.rpcServer, versions.MethodCopy, h.copyModel)
+	versions.HandleUpload(s.rpcServer, h.appendUploadPart)
+	versions.HandleRead(s.rpcServer, func(r versions.Request, part []byte) (int, error) {
 		if r.ID != "" {
 			return h.exports.read(r.ID, part, r.Offset)
 		}
@@ -59,11 +59,11 @@ func (n *Node) registerVersionMethods() {
 	})
 }
 
-// storedVersions returns the archived versions of the model that are on this node's disk, and the model's lineage: the
+// storedVersions returns the archived versions of the model that are on this server's disk, and the model's lineage: the
 // record of when it was replaced, for example by a load or rollback.
-func (n *Node) storedVersions() ([]versions.Entry, versions.Lineage) {
-	v, id := n.opts.Versions, standaloneID
-	if v.Store != "" && n.cluster != nil {
+func (s *Server) storedVersions() ([]versions.Entry, versions.Lineage) {
+	v, id := s.opts.Versions, standaloneID
+	if v.Store != "" && s.cluster != nil {
 		id = v.Store.HistoryOf(v.Name)
 	}
 	if v.Store == "" || id == "" {
@@ -74,8 +74,8 @@ func (n *Node) storedVersions() ([]versions.Entry, versions.Lineage) {
 
 // archivedVersionNumberAt returns the number of the latest archived version that is an ancestor of the model as it was
 // at the time t, or 0 if there is none.
-func (n *Node) archivedVersionNumberAt(t time.Time) uint64 {
-	entries, lineage := n.storedVersions()
+func (s *Server) archivedVersionNumberAt(t time.Time) uint64 {
+	entries, lineage := s.storedVersions()
 	e, _ := lineage.At(entries, t)
 	return e.Number
 }
@@ -113,8 +113,8 @@ func (h *versionHistory) start(ctx context.Context) (stop func(), err error) {
 	}), nil
 }
 
-// archiveInitialModel archives the model of a new node that has started from a model file, before any update changes
-// it. The archived version is a link to the node's checkpoint rather than to the model file, because the user may
+// archiveInitialModel archives the model of a new server that has started from a model file, before any update changes
+// it. The archived version is a link to the server's checkpoint rather than to the model file, because the user may
 // overwrite the model file.
 func (h *versionHistory) archiveInitialModel(ctx context.Context) {
 	path, err := h.n.durable.Snapshot(ctx)
@@ -186,11 +186,11 @@ func (h *versionHistory) withArchiverLock(ctx context.Context, cause string, do 
 	return err
 }
 
-// keepsVersions reports whether the node itself archives versions of its model. The result is only valid once the node
+// keepsVersions reports whether the server itself archives versions of its model. The result is only valid once the server
 // serves. h may be nil.
 func (h *versionHistory) keepsVersions() bool { return h != nil && h.settings.Keeps() }
 
-// checkVersionsAvailable returns an error unless the node serves and keeps versions.
+// checkVersionsAvailable returns an error unless the server serves and keeps versions.
 func (h *versionHistory) checkVersionsAvailable() error {
 	if err := h.n.checkReady(); err != nil || h.keepsVersions() {
 		return err

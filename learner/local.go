@@ -15,21 +15,21 @@ import (
 // Open creates the engine without opening a port, from the text of a
 // configuration, from the model at Options.ModelPath, or from both. The methods of
 // Server can then be called directly. Use Open instead of Run for standalone
-// nodes in the calling process.
-func (n *Node) Open(configuration string) error {
-	n.started = n.opts.Now()
-	if path := n.opts.ModelPath; path != "" {
-		if err := n.startFromModelFile(path, configuration); err != nil {
+// servers in the calling process.
+func (s *Server) Open(configuration string) error {
+	s.started = s.opts.Now()
+	if path := s.opts.ModelPath; path != "" {
+		if err := s.startFromModelFile(path, configuration); err != nil {
 			return fmt.Errorf("open model %s: %w", path, withErrorDetails(err))
 		}
-	} else if err := n.buildEngine(newmodel.Config(n.opts.Type, configuration, ""), "configuration", false); err != nil {
+	} else if err := s.buildEngine(newmodel.Config(s.opts.Type, configuration, ""), "configuration", false); err != nil {
 		return withErrorDetails(err)
 	}
-	n.journal = replica.Memory(n.replica)
-	if err := n.buildMethodHandlers(startedInProcess); err != nil {
+	s.journal = replica.Memory(s.replica)
+	if err := s.buildMethodHandlers(startedInProcess); err != nil {
 		return err
 	}
-	n.life.Set(lifecycle.State{Phase: lifecycle.Serving})
+	s.life.Set(lifecycle.State{Phase: lifecycle.Serving})
 	return nil
 }
 

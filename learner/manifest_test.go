@@ -100,7 +100,7 @@ func (f *fleet) asideIn(pattern string) string {
 	if err := os.RemoveAll(filepath.Join(state, "member.json")); err != nil {
 		f.Fatal(err)
 	}
-	return other.start(state, func(o *Options) { o.Foreign = true }).labels(f.T)
+	return other.start(state, func(o *Options) { o.CompatibilityMode = true }).labels(f.T)
 }
 
 func TestLeaving(t *testing.T) {
@@ -120,14 +120,14 @@ func TestLeaving(t *testing.T) {
 	})
 }
 
-// The floor demands nothing yet, but an empty model would be a wrong answer.
+// The low-water mark demands nothing yet, but an empty model would be a wrong answer.
 func TestNewServerWaitsForMembers(t *testing.T) {
 	simulateFleet(t, func(f *fleet) {
 		a := f.start(f.dir())
 		a.train(f.T, "a", "x", 1)
 		state := a.kill(f.T)
-		if floor := f.manifest().Floor; len(floor) > 0 {
-			f.Fatalf("floor %v", floor)
+		if mark := f.manifest().LowWaterMark; len(mark) > 0 {
+			f.Fatalf("floor %v", mark)
 		}
 		first, second := f.waiting(f.dir()), f.waiting("")
 		a = f.start(state)
@@ -168,7 +168,7 @@ func TestLoadOfAllServers(t *testing.T) {
 			r.must(f.T, "load", "", "all")
 			f.expect("[{s0 1} {s1 1} {s2 1}]", servers...)
 		}
-		if m := f.manifest(); m.Uncommitted || len(m.Floor) < 2 {
+		if m := f.manifest(); m.Uncommitted || len(m.LowWaterMark) < 2 {
 			f.Errorf("the result is not committed: %s", m.Text())
 		}
 		if got := f.asideIn(filepath.Join(servers[0].opts.State, "previous-*")); got != "[{later 1} {s0 1} {s1 1} {s2 1}]" {
@@ -437,10 +437,10 @@ func TestStartOnFullDisk(t *testing.T) {
 	})
 }
 
-// A manifest replaces the floor when the last server without support has gone, and demands the model.
+// A manifest replaces the low-water mark when the last server without support has gone, and demands the model.
 func TestUpgradeToManifest(t *testing.T) {
 	simulateFleet(t, func(f *fleet) {
-		earlier := func(o *Options) { o.Foreign = true }
+		earlier := func(o *Options) { o.CompatibilityMode = true }
 		old := f.start(f.dir(), earlier)
 		old.train(f.T, "loaded", "x", 1)
 		old.must(f.T, "save", "", "one")
@@ -451,7 +451,7 @@ func TestUpgradeToManifest(t *testing.T) {
 		}
 		old.stop(f.T)
 		time.Sleep(time.Second)
-		if m := f.manifest(); m.Legacy || m.Uncommitted || m.Epoch.Number != 1 || len(m.Floor) == 0 || len(m.Roster) != 1 {
+		if m := f.manifest(); m.Legacy || m.Uncommitted || m.Epoch.Number != 1 || len(m.LowWaterMark) == 0 || len(m.Roster) != 1 {
 			f.Errorf("manifest %s", m.Text())
 		}
 		f.expect("[{loaded 1}]", a, f.start(old.opts.State))
@@ -468,8 +468,8 @@ func TestKindsOfCalls(t *testing.T) {
 		{"classifier", "classify", lifecycle.Query}, {"classifier", "save", lifecycle.Query}, {"classifier", "set_label", lifecycle.Broadcast},
 		{"classifier", "train", lifecycle.Update}, {"bandit", "select_arm", lifecycle.Update}, {"recommender", "update_row", lifecycle.OwnedUpdate},
 	} {
-		s, _ := service.Lookup(test.typ)
-		if m, ok := s.Method(test.method); !ok || callKindOf(s, m) != test.want {
+		svc, _ := service.Lookup(test.typ)
+		if m, ok := svc.Method(test.method); !ok || callKindOf(svc, m) != test.want {
 			t.Errorf("%s of %s is not of kind %d", test.method, test.typ, test.want)
 		}
 	}

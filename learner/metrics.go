@@ -11,7 +11,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/cluster/mix"
 )
 
-// This file reports the metrics of a node and its model to Prometheus.
+// This file reports the metrics of a server and its model to Prometheus.
 
 var (
 	updateCalls = metrics.Counter("jubatus_updates_total",
@@ -84,7 +84,7 @@ var (
 	predictionsDisplaced = metrics.Counter("jubatus_predictions_displaced_total", "Answers of predict or choose that were dropped before their timeout, for lack of room.")
 )
 
-// qualityMetrics maps the names of the figures of engine.Evaluated to metrics.
+// qualityMetrics maps the names of the metrics of engine.Evaluated to metrics.
 var qualityMetrics = map[string]*metrics.Metric{
 	"evaluated": metrics.Counter("jubatus_quality_evaluated_total",
 		"Examples or rewards with which the model was evaluated before it learned them."),
@@ -108,34 +108,34 @@ var qualityMetrics = map[string]*metrics.Metric{
 		"Mean of the last 500 rewards."),
 }
 
-// metrics returns the collector of the node's metrics.
-func (n *Node) metrics() metrics.Collector {
-	session := coord.Metrics(func() coord.Coordinator { return n.cluster.coordinator })
+// metrics returns the collector of the server's metrics.
+func (s *Server) metrics() metrics.Collector {
+	session := coord.Metrics(func() coord.Coordinator { return s.cluster.coordinator })
 	return func(set metrics.Set) {
-		set(updateCalls, float64(n.updates.Load()))
-		set(examplesLearned, float64(n.learnedExamples.Load()))
-		if n.sizeLimiter.max > 0 {
-			set(modelMemory, float64(n.sizeLimiter.size.Load()))
-			set(modelMemoryLimit, float64(n.sizeLimiter.max))
+		set(updateCalls, float64(s.updates.Load()))
+		set(examplesLearned, float64(s.learnedExamples.Load()))
+		if s.sizeLimiter.max > 0 {
+			set(modelMemory, float64(s.sizeLimiter.size.Load()))
+			set(modelMemoryLimit, float64(s.sizeLimiter.max))
 		}
-		if saved := n.files.saved.Load(); saved != nil && saved.at > 0 {
+		if saved := s.files.saved.Load(); saved != nil && saved.at > 0 {
 			set(modelSaved, float64(saved.at))
 		}
-		if n.cluster != nil {
+		if s.cluster != nil {
 			session(set)
 		}
-		if !n.hasEngineAndJournal() {
+		if !s.hasEngineAndJournal() {
 			return
 		}
-		for m, value := range n.currentReport().metricValues() {
+		for m, value := range s.currentReport().metricValues() {
 			set(m, value)
 		}
-		n.journal.Metrics(set)
-		n.skew.collectMetrics(set)
-		if n.cluster != nil {
-			collectMixMetrics(n.cluster.mixer.Stats(), set)
-			n.cluster.handover.Metrics(set)
-			n.cluster.watchdog.Metrics(set)
+		s.journal.Metrics(set)
+		s.skew.collectMetrics(set)
+		if s.cluster != nil {
+			collectMixMetrics(s.cluster.mixer.Stats(), set)
+			s.cluster.handover.Metrics(set)
+			s.cluster.watchdog.Metrics(set)
 		}
 	}
 }
@@ -156,26 +156,26 @@ func collectMixMetrics(s mix.Stats, set metrics.Set) {
 
 // metricValues returns the values of the model's metrics in r.
 func (r *engineReport) metricValues() map[*metrics.Metric]float64 {
-	figures := make(map[*metrics.Metric]float64)
+	values := make(map[*metrics.Metric]float64)
 	for _, size := range modelSizes {
 		if value, err := strconv.ParseFloat(r.status[size.key], 64); err == nil {
-			figures[size.metric] += value
+			values[size.metric] += value
 		}
 	}
 	for _, q := range r.quality {
 		if m := qualityMetrics[q.Name]; m != nil {
-			figures[m] = q.Value
+			values[m] = q.Value
 		}
 	}
-	return figures
+	return values
 }
 
-// listClusterProcesses returns the processes of all clusters, or only the node if it is
+// listClusterProcesses returns the processes of all clusters, or only the server if it is
 // standalone.
-func (n *Node) listClusterProcesses(ctx context.Context) ([]activity.Process, error) {
-	if n.cluster != nil {
-		return wanted.Processes(ctx, n.cluster.coordinator)
+func (s *Server) listClusterProcesses(ctx context.Context) ([]activity.Process, error) {
+	if s.cluster != nil {
+		return wanted.Processes(ctx, s.cluster.coordinator)
 	}
-	self := coord.Identity{Host: n.opts.Addr, Port: n.opts.Port}
-	return []activity.Process{{Addr: self.Addr(), Kind: activity.Server, Cluster: activity.Cluster{Type: n.opts.Type}}}, nil
+	self := coord.Identity{Host: s.opts.Addr, Port: s.opts.Port}
+	return []activity.Process{{Addr: self.Addr(), Kind: activity.Server, Cluster: activity.Cluster{Type: s.opts.Type}}}, nil
 }

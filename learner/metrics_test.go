@@ -22,16 +22,16 @@ func (sized) Status(set func(key, value string)) {
 	}
 }
 
-func (sized) Quality() []engine.Figure {
-	return []engine.Figure{{Name: "accuracy", Value: 0.75}, {Name: "something new", Value: 1}}
+func (sized) Quality() []engine.Metric {
+	return []engine.Metric{{Name: "accuracy", Value: 0.75}, {Name: "something new", Value: 1}}
 }
 
-// A model that is locked for long does not delay its figures for long.
+// A model that is locked for long does not delay its metrics for long.
 func TestModelFigures(t *testing.T) {
-	n := &Node{engine: sized{}, capabilities: capability.Of(sized{})}
+	s := &Server{engine: sized{}, capabilities: capability.Of(sized{})}
 	check := func(when string, want map[*metrics.Metric]float64) {
 		t.Helper()
-		got := n.currentReport().metricValues()
+		got := s.currentReport().metricValues()
 		for m, value := range want {
 			if got[m] != value {
 				t.Errorf("%s: a figure is %v, want %v", when, got[m], value)
@@ -43,17 +43,17 @@ func TestModelFigures(t *testing.T) {
 	}
 	want := map[*metrics.Metric]float64{modelLabels: 3, modelRows: 12, qualityMetrics["accuracy"]: 0.75}
 
-	n.model.Lock()
+	s.model.Lock()
 	check("locked at first", nil)
-	n.model.Unlock()
+	s.model.Unlock()
 	check("unlocked", want)
-	n.model.Lock()
+	s.model.Lock()
 	began := time.Now()
 	check("locked again", want)
 	if took := time.Since(began); took < modelLockTimeout {
 		t.Errorf("the figures of a locked model were read after %v", took)
 	}
-	n.model.Unlock()
+	s.model.Unlock()
 	check("unlocked again", want)
 }
 
@@ -71,7 +71,7 @@ func TestStatusDoesNotWait(t *testing.T) {
 			}
 		})
 	}
-	poll.Until(t, "calls wait", func() bool { return r.server.Threads().Waiting == 2 })
+	poll.Until(t, "calls wait", func() bool { return r.rpcServer.Threads().Waiting == 2 })
 	if got := r.status(t); len(got) != len(before) {
 		t.Errorf("%d keys while the model is locked, %d before", len(got), len(before))
 	}

@@ -21,13 +21,13 @@ import (
 
 var errNamesUnknown = lifecycle.Refusal(service.NotReady + ": until it reaches the coordination service, calls must have its model's name or an empty one")
 
-// misroutedCallDetector knows the name of the node's model, and the names of the other models on the same coordination
+// misroutedCallDetector knows the name of the server's model, and the names of the other models on the same coordination
 // service, so that calls meant for another model can be refused.
 type misroutedCallDetector struct {
-	// cluster has the node's type and the name of its cluster.
+	// cluster has the server's type and the name of its cluster.
 	cluster activity.Cluster
 
-	// port is the node's port, for error messages.
+	// port is the server's port, for error messages.
 	port   int
 	others names.Others
 }
@@ -37,7 +37,7 @@ func (m *misroutedCallDetector) watchOtherModels(ctx context.Context, c coord.Co
 	return wait.Go(ctx, func(ctx context.Context) { m.others.Follow(ctx, c, m.cluster) })
 }
 
-// userFacingName returns the name by which users know the node's model. Until that has been read, it returns the
+// userFacingName returns the name by which users know the server's model. Until that has been read, it returns the
 // cluster's name.
 func (m *misroutedCallDetector) userFacingName() string {
 	if name, known := m.others.Own(); known {
@@ -60,7 +60,7 @@ func (m *misroutedCallDetector) rejectCallForOtherModel(req *rpc.Request, kind l
 	ownCluster := m.isOwnClusterName(name)
 	machine := req.Caller.Role == cert.Node && req.Caller.Name != ""
 	if ownCluster && (req.Relayed() || machine || kind == lifecycle.Status) {
-		// Always accept the name of the node's cluster, which proxies and tools send. It may differ from the model's
+		// Always accept the name of the server's cluster, which proxies and tools send. It may differ from the model's
 		// name, as it does for a challenger (a model on trial as the replacement of another).
 		return nil
 	}
@@ -78,7 +78,7 @@ func (m *misroutedCallDetector) rejectCallForOtherModel(req *rpc.Request, kind l
 	return nil
 }
 
-// isOwnClusterName reports whether name is the name of the node's cluster, either alone or in the form TYPE/NAME. It
+// isOwnClusterName reports whether name is the name of the server's cluster, either alone or in the form TYPE/NAME. It
 // allocates nothing, because it runs for every call.
 func (m *misroutedCallDetector) isOwnClusterName(name []byte) bool {
 	if string(name) == m.cluster.Name {

@@ -61,7 +61,7 @@ func BenchmarkMix(b *testing.B) {
 // transferred returns how many bytes servers have received and sent.
 func transferred(peers []*running) (bytes uint64) {
 	for _, m := range peers {
-		s := m.server.Stats()
+		s := m.rpcServer.Stats()
 		bytes += s.Received + s.Sent
 	}
 	return bytes

@@ -11,7 +11,7 @@ import (
 	"github.com/jubatus/jubatus-go/integration/testkit/poll"
 )
 
-// Many servers that wait for the lock at the same time write one node each, and
+// Many servers that wait for the lock at the same time write one server each, and
 // all of them get the lock.
 func TestCrowd(t *testing.T) {
 	t.Parallel()

@@ -24,7 +24,7 @@ import (
 // fakePeer is a registered server whose responses are defined by a test.
 type fakePeer struct {
 	id          coord.Identity
-	server      *rpc.Server
+	rpcServer   *rpc.Server
 	coordinator *coordtest.FakeClient
 	puts        atomic.Int32
 }
@@ -54,23 +54,23 @@ func join(t *testing.T, service *coordtest.Fake, methods map[string]answer) *fak
 	l := nettest.Listen(t, 0)
 	s := &fakePeer{
 		id:          coord.Identity{Host: "127.0.0.1", Port: l.Addr().(*net.TCPAddr).Port},
-		server:      rpc.NewServer(rpc.Options{}),
+		rpcServer:   rpc.NewServer(rpc.Options{}),
 		coordinator: service.Open(),
 	}
 	for name, a := range methods {
-		s.server.Handle(name, rpc.Handler(a))
+		s.rpcServer.Handle(name, rpc.Handler(a))
 	}
 	if methods["put_diff"] == nil {
-		s.server.Handle("put_diff", func(_ context.Context, _ *rpc.Request, out []byte) ([]byte, error) {
+		s.rpcServer.Handle("put_diff", func(_ context.Context, _ *rpc.Request, out []byte) ([]byte, error) {
 			s.puts.Add(1)
 			return mpack.AppendUint(out, 0), nil
 		})
 	}
 	served := make(chan error, 1)
-	go func() { served <- s.server.Serve(l) }()
+	go func() { served <- s.rpcServer.Serve(l) }()
 	t.Cleanup(func() {
 		s.coordinator.Close()
-		s.server.Close()
+		s.rpcServer.Close()
 		<-served
 	})
 	if err := coord.CreateDirs(t.Context(), s.coordinator, coord.MasterLockPath("classifier", "test"), nodesDir); err != nil {
@@ -134,7 +134,7 @@ func TestBadMembers(t *testing.T) {
 				s = join(t, service, tt.methods(func() {
 					killed.Go(func() {
 						time.Sleep(time.Millisecond) // until the diff is sent
-						s.server.Close()
+						s.rpcServer.Close()
 					})
 				}))
 				a.mix(t)
@@ -156,7 +156,7 @@ func TestBadMembers(t *testing.T) {
 	}
 }
 
-// A node that was too slow receives a mixed diff without its own. What it has
+// A server that was too slow receives a mixed diff without its own. What it has
 // learned is not lost.
 func TestLateDiffIsKept(t *testing.T) {
 	need.Long(t)
@@ -325,7 +325,7 @@ func TestOneMasterAtATime(t *testing.T) {
 	}
 }
 
-// do_mix waits for the lock until the node stops.
+// do_mix waits for the lock until the server stops.
 func TestDoMixWaitsForTheLock(t *testing.T) {
 	service := newService(t, perceptron)
 	a := startMember(t, service)
@@ -334,7 +334,7 @@ func TestDoMixWaitsForTheLock(t *testing.T) {
 	lock := coord.NewLock(other, coord.MasterLockPath("classifier", "test"))
 	hold := func() {
 		t.Helper()
-		// The node's first MIX may not have released it yet.
+		// The server's first MIX may not have released it yet.
 		if ok, err := lock.Lock(t.Context(), coord.NoLimit); !ok || err != nil {
 			t.Fatal(ok, err)
 		}
@@ -397,7 +397,7 @@ func TestHostilePeers(t *testing.T) {
 	if s := a.status(t); s["linear_mixer.is_obsolete"] != "0" {
 		t.Error("the node thinks that it is obsolete")
 	}
-	// An invalid list of nodes is ignored.
+	// An invalid list of servers is ignored.
 	diff := a.must(t, "get_diff", 0)
 	if v := a.must(t, "put_diff", diff, "nonsense"); v != int64(0) {
 		t.Errorf("put_diff = %v", v)

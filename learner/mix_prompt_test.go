@@ -25,7 +25,7 @@ func TestPromptMixes(t *testing.T) {
 		before := rounds()
 		peers[0].train(t, "yes", "x", 1)
 		for _, m := range peers {
-			poll.Until(t, m.opts.nodeID()+" has the label", func() bool { return m.labels(t) == "[{yes 1}]" })
+			poll.Until(t, m.opts.serverID()+" has the label", func() bool { return m.labels(t) == "[{yes 1}]" })
 		}
 		if n := rounds() - before; n != 1 {
 			t.Errorf("%d rounds for one update", n)

@@ -49,7 +49,7 @@ func (x *trickle) send(n int) {
 
 func (x *trickle) kept() bool { return children(x, x.service, masterLock) != "[]" }
 
-// markLock adds a node to the lock that names a keeper, in a session that stays.
+// markLock adds a server to the lock that names a keeper, in a session that stays.
 func (x *trickle) markLock(keeper string) {
 	session := x.service.Open()
 	x.Cleanup(func() { session.Close() })

@@ -36,7 +36,7 @@ func TestTwoNodesMix(t *testing.T) {
 const golden = "testdata/golden/mix"
 
 // Servers with the same updates as the original's have the same diffs. In a
-// cluster that may have nodes of the original, they also have the same results
+// cluster that may have servers of the original, they also have the same results
 // after a MIX.
 func TestRecordedMixes(t *testing.T) {
 	for _, name := range []string{"perceptron", "PA", "PA1", "PA2", "CW", "AROW", "AROW-idf", "NHERD"} {
@@ -46,7 +46,7 @@ func TestRecordedMixes(t *testing.T) {
 			service := newService(t, string(x.Config))
 			var peers []*running
 			for range x.Nodes {
-				peers = append(peers, startMember(t, service, func(o *Options) { o.Foreign = true }))
+				peers = append(peers, startMember(t, service, func(o *Options) { o.CompatibilityMode = true }))
 			}
 			for i, n := range x.Nodes {
 				call := peers[i].caller(t)

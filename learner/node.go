@@ -38,16 +38,16 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/wire/workload"
 )
 
-// Node is one server: an engine with its port, its files and its place in a cluster. It cannot be reused.
-type Node struct {
-	opts     Options
-	service  *service.Service
-	factory  engine.Factory
-	log      *slog.Logger
-	server   *rpc.Server
-	overview *overview.Node
+// Server is one server: an engine with its port, its files and its place in a cluster. It cannot be reused.
+type Server struct {
+	opts      Options
+	service   *service.Service
+	factory   engine.Factory
+	log       *slog.Logger
+	rpcServer *rpc.Server
+	overview  *overview.Reporter
 
-	// cluster is nil if the node is standalone.
+	// cluster is nil if the server is standalone.
 	cluster *cluster
 	names   misroutedCallDetector
 	life    *lifecycle.Lifecycle
@@ -59,7 +59,7 @@ type Node struct {
 	replica *replica.Replica
 	journal replica.Journal
 
-	// durable is the implementation of journal. It is nil if the node has no state directory.
+	// durable is the implementation of journal. It is nil if the server has no state directory.
 	durable *durable.Store
 
 	// config is the configuration as the user gave it. The model may use other column declarations, which are in
@@ -87,9 +87,9 @@ type Node struct {
 	// model is the model's lock. It guards the engine and the field version.
 	model sync.RWMutex
 
-	// version is the model's version, which says which changes it has in common with the models of other nodes. Only
+	// version is the model's version, which says which changes it has in common with the models of other servers. Only
 	// n.replica changes it.
-	version changes.Model
+	version changes.ModelVersion
 
 	// callPool is the pool of unused *engine.Call values.
 	callPool sync.Pool
@@ -98,11 +98,11 @@ type Node struct {
 	updates         atomic.Uint64
 	learnedExamples atomic.Uint64
 
-	// compareLock is held while the node compares its data with those of other owners, so that only one comparison
+	// antiEntropyLock is held while the server compares its data with those of other owners, so that only one comparison
 	// runs.
-	compareLock wait.Mutex
+	antiEntropyLock wait.Mutex
 
-	// stampCheckLock is held while the node checks the engine's timestamps for times in the future, and corrects them.
+	// stampCheckLock is held while the server checks the engine's timestamps for times in the future, and corrects them.
 	stampCheckLock wait.Mutex
 
 	// lastReport is the engine's latest status and quality, which get_status returns if it cannot lock the model in
@@ -114,23 +114,23 @@ type Node struct {
 	files        modelFiles
 	previous     previousModels
 	secondCopies partialCopyDetector
-	unshared     *unshared.Persister // nil if the node is standalone
+	unshared     *unshared.Persister // nil if the server is standalone
 	lateLabels   *latelabel.Service
 	callTracker  callTracker
-	processor    *workload.Processor // nil if the node is standalone
+	processor    *workload.Processor // nil if the server is standalone
 	sizeLimiter  sizeLimiter
 	scratchLimit *footprint.Limit
 }
 
-// Server returns the RPC server with the node's methods.
-func (n *Node) Server() *rpc.Server { return n.server }
+// RPCServer returns the RPC server with the server's methods.
+func (s *Server) RPCServer() *rpc.Server { return s.rpcServer }
 
 // Test checks the configuration by creating the engine, as Run would. It writes
 // the result to w and returns nil or a *daemon.ExitError.
-func (n *Node) Test(ctx context.Context, w io.Writer) error {
-	n.logStartup()
-	defer n.shutdownCluster(false)
-	err := n.dryRun(ctx)
+func (s *Server) Test(ctx context.Context, w io.Writer) error {
+	s.logStartup()
+	defer s.shutdownCluster(false)
+	err := s.dryRun(ctx)
 	if exit, ok := errors.AsType[*daemon.ExitError](err); ok {
 		return exit
 	}
@@ -139,7 +139,7 @@ func (n *Node) Test(ctx context.Context, w io.Writer) error {
 		result = "Configuration error:\n" + config.Diagnostic(err)
 	}
 	if _, failed := fmt.Fprintln(w, result); failed != nil {
-		return n.exitError(ctx, fmt.Errorf("report the test's result: %w", failed))
+		return s.exitError(ctx, fmt.Errorf("report the test's result: %w", failed))
 	}
 	if err != nil {
 		return &daemon.ExitError{Code: 1, Message: result, Err: err}
@@ -147,42 +147,42 @@ func (n *Node) Test(ctx context.Context, w io.Writer) error {
 	return nil
 }
 
-// newServer returns the RPC server, without methods yet.
-func (n *Node) newServer() *rpc.Server {
-	policy := &access.Policy{Settings: n.opts.Access, Role: n.service.RoleOf, Log: n.log}
+// newRPCServer returns the RPC server, without methods yet.
+func (s *Server) newRPCServer() *rpc.Server {
+	policy := &access.Policy{Settings: s.opts.Access, Role: s.service.RoleOf, Log: s.log}
 	policy.Model = func(method string, _ []byte) (own activity.Cluster) {
-		if _, ok := n.service.Method(method); ok || positions.Named(method) || method == attemptid.Discard.Name {
-			own = activity.Cluster{Type: n.service.Type, Name: n.names.userFacingName()}
+		if _, ok := s.service.Method(method); ok || positions.Named(method) || method == attemptid.Discard.Name {
+			own = activity.Cluster{Type: s.service.Type, Name: s.names.userFacingName()}
 		}
 		return own
 	}
 	policy.Query = func(method string) bool {
-		m, ok := n.service.Method(method)
+		m, ok := s.service.Method(method)
 		return ok && m.Query || method == attemptid.Discard.Name
 	}
 	policy.Redactor = func(method string, _ []byte) access.Redactor {
 		if !redact.Needed(method) {
 			return nil
 		}
-		return func(result []byte) ([]byte, error) { return redact.Result(n.service, method, result) }
+		return func(result []byte) ([]byte, error) { return redact.Result(s.service, method, result) }
 	}
-	if n.cluster != nil {
-		policy.Members = n.cluster.memberHosts
+	if s.cluster != nil {
+		policy.Members = s.cluster.memberHosts
 	}
 	return rpc.NewServer(rpc.Options{
 		Access:      policy,
-		Threads:     n.opts.Threads,
-		Limits:      n.opts.Limits,
-		IdleTimeout: n.opts.Timeout,
-		Logger:      n.log,
-		Commit:      n.commitCalls,
-		Failed:      n.logFailedCall,
-		Stopping:    n.stoppingError(),
+		Threads:     s.opts.Threads,
+		Limits:      s.opts.Limits,
+		IdleTimeout: s.opts.Timeout,
+		Logger:      s.log,
+		Commit:      s.commitCalls,
+		Failed:      s.logFailedCall,
+		Stopping:    s.stoppingError(),
 	})
 }
 
 // logFailedCall logs a failed call with the cause of its error. Clients receive only the error's text.
-func (n *Node) logFailedCall(req *rpc.Request, err error) {
+func (s *Server) logFailedCall(req *rpc.Request, err error) {
 	level := slog.LevelWarn
 	if refused := lifecycle.Refusal(""); mpack.IsCast(err) || errors.As(err, &refused) || req.Relayed() && outcome.Has(err, outcome.NoPrediction, outcome.NoChoice) {
 		// Log at debug level: the client has made a mistake, or the call was meant for another server. The caller
@@ -193,5 +193,5 @@ func (n *Node) logFailedCall(req *rpc.Request, err error) {
 	if file, ok := errors.AsType[*modelfile.Error](err); ok && file.Cause != nil {
 		attrs = append(attrs, "cause", file.Cause)
 	}
-	n.log.Log(context.Background(), level, "exception in RPC thread: "+err.Error(), attrs...)
+	s.log.Log(context.Background(), level, "exception in RPC thread: "+err.Error(), attrs...)
 }

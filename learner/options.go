@@ -32,7 +32,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/web/overview"
 )
 
-// Options are the settings of a node. Paths are absolute.
+// Options are the settings of a server. Paths are absolute.
 type Options struct {
 	// Type is the type of the service, such as "classifier".
 	Type string
@@ -41,15 +41,15 @@ type Options struct {
 	Program string
 	Version string
 
-	// Addr is the node's own IP address, which is part of its identity.
+	// Addr is the server's own IP address, which is part of its identity.
 	Addr string
 
 	// Bind is the address or host name to listen on.
 	Bind string
 	Port int
 
-	// Machine names the machine on which the node runs. Nodes that fail together must have the same value, so that the
-	// two copies of a row are not both stored on such nodes. The default is Addr.
+	// Machine names the machine on which the server runs. Servers that fail together must have the same value, so that the
+	// two copies of a row are not both stored on such servers. The default is Addr.
 	Machine string
 
 	// Threads is how many calls execute at the same time.
@@ -71,7 +71,7 @@ type Options struct {
 	// FileMode is the mode of the files that save writes. Zero means files.Private.
 	FileMode os.FileMode
 
-	// MaxModels limits how many saved model files this node may have in DataDir. Zero means 1000, and a negative value
+	// MaxModels limits how many saved model files this server may have in DataDir. Zero means 1000, and a negative value
 	// no limit.
 	MaxModels int
 
@@ -79,7 +79,7 @@ type Options struct {
 	LogDir    string
 	LogConfig string
 
-	// ConfigPath is the configuration file. It may be empty if ModelPath is set, or if the node joins a cluster that
+	// ConfigPath is the configuration file. It may be empty if ModelPath is set, or if the server joins a cluster that
 	// already has a configuration.
 	ConfigPath string
 
@@ -87,7 +87,7 @@ type Options struct {
 	// directory State is new and the cluster has no manifest.
 	ModelPath string
 
-	// State is the directory in which the node keeps all that it learns, and from which it continues after a restart.
+	// State is the directory in which the server keeps all that it learns, and from which it continues after a restart.
 	// If it is empty, the model is only in memory.
 	State string
 
@@ -99,19 +99,19 @@ type Options struct {
 	// CheckpointPeriod is the time between checkpoints in State. Zero means five minutes.
 	CheckpointPeriod time.Duration
 
-	// Checkpoint writes a checkpoint in a child process, which calls durable.Store.Repeat for dir, the directory of the
-	// node with the given id. If Checkpoint is nil, clients' calls wait while a large model is copied.
+	// Checkpoint writes a checkpoint in a child process, which calls durable.Store.Replay for dir, the directory of the
+	// server with the given id. If Checkpoint is nil, clients' calls wait while a large model is copied.
 	Checkpoint func(ctx context.Context, dir, id string) error
 
 	Versions versions.Options
 
-	// Connect connects to the coordination service of the node's cluster. It fails if the service cannot be reached
-	// within the session timeout. If it is nil, the node is standalone, and the following options, up to DrainTimeout,
+	// Connect connects to the coordination service of the server's cluster. It fails if the service cannot be reached
+	// within the session timeout. If it is nil, the server is standalone, and the following options, up to DrainTimeout,
 	// have no effect apart from being reported.
 	Connect func(ctx context.Context) (coord.Coordinator, error)
 
-	// AwaitPeers waits until the node may run beside the other processes of its cluster, and passes each reason why it
-	// may not to refused. The node calls it once it is connected, before it changes anything. It may be nil.
+	// AwaitPeers waits until the server may run beside the other processes of its cluster, and passes each reason why it
+	// may not to refused. The server calls it once it is connected, before it changes anything. It may be nil.
 	AwaitPeers func(ctx context.Context, c coord.Coordinator, refused func(error)) error
 
 	// Coordinator and ZooKeeperTimeout are the coordination service's hosts and its session timeout in seconds. They
@@ -122,30 +122,30 @@ type Options struct {
 	// Name is the name of the cluster.
 	Name string
 
-	// Foreign is set if the cluster may have servers of the original Jubatus.
-	Foreign bool
+	// CompatibilityMode is set if the cluster may have servers of the original Jubatus.
+	CompatibilityMode bool
 	mix.Settings
 
-	// DrainTimeout is the maximum time for sharing what the node has learned
-	// since the last MIX when it stops. If it is 0, the node does not share it.
+	// DrainTimeout is the maximum time for sharing what the server has learned
+	// since the last MIX when it stops. If it is 0, the server does not share it.
 	DrainTimeout time.Duration
 
 	Access access.Settings
 	HTTP   web.Settings
 
-	// Collectors add further metrics to those of the node.
+	// Collectors add further metrics to those of the server.
 	Collectors []prometheus.Collector
 	Log        *slog.Logger // nil discards the log
 	Overview   overview.Settings
 
-	// Serving, if not nil, is called once the node answers calls and, in a
+	// Serving, if not nil, is called once the server answers calls and, in a
 	// cluster, has registered.
 	Serving func()
 
-	// Listener is the node's port. If it is nil, Run opens the port.
+	// Listener is the server's port. If it is nil, Run opens the port.
 	Listener net.Listener
 
-	// Dial connects to other nodes, for MIX and for the engine's calls. If it is nil, TCP is used.
+	// Dial connects to other servers, for MIX and for the engine's calls. If it is nil, TCP is used.
 	Dial func(ctx context.Context, addr string) (net.Conn, error)
 
 	// Now returns the current time. If it is nil, time.Now is used.
@@ -155,12 +155,12 @@ type Options struct {
 	Predicted func(label string, value float64)
 }
 
-// nodeID returns the node's identity.
-func (o *Options) nodeID() string { return o.Addr + "_" + strconv.Itoa(o.Port) }
+// serverID returns the server's identity.
+func (o *Options) serverID() string { return o.Addr + "_" + strconv.Itoa(o.Port) }
 
-// New returns a node, to be started with Run or Open.
-func New(opts Options, factory engine.Factory) (*Node, error) {
-	s, ok := service.Lookup(opts.Type)
+// New returns a server, to be started with Run or Open.
+func New(opts Options, factory engine.Factory) (*Server, error) {
+	svc, ok := service.Lookup(opts.Type)
 	if !ok {
 		return nil, fmt.Errorf("there is no service %q", opts.Type)
 	}
@@ -178,35 +178,35 @@ func New(opts Options, factory engine.Factory) (*Node, error) {
 	}
 	opts.Log = opts.Overview.Logger(opts.Log)
 	opts.Program = filepath.Base(opts.Program)
-	n := &Node{opts: opts, service: s, factory: factory, log: opts.Log, life: lifecycle.New(), tally: newChangeCounters()}
-	n.files = modelFiles{opts: &n.opts, Saver: saves.Saver{
-		Copies: &packed.Copies{Model: &n.model, Pack: func(b []byte) []byte { return n.storedEngine.Pack(b) }},
-		Prefix: filepath.Join(opts.DataDir, opts.nodeID()+"_"+opts.Type+"_"), Max: opts.MaxModels, Mode: opts.FileMode,
+	s := &Server{opts: opts, service: svc, factory: factory, log: opts.Log, life: lifecycle.New(), tally: newChangeCounters()}
+	s.files = modelFiles{opts: &s.opts, Saver: saves.Saver{
+		Copies: &packed.Copies{Model: &s.model, Pack: func(b []byte) []byte { return s.storedEngine.Pack(b) }},
+		Prefix: filepath.Join(opts.DataDir, opts.serverID()+"_"+opts.Type+"_"), Max: opts.MaxModels, Mode: opts.FileMode,
 	}}
-	n.names = misroutedCallDetector{cluster: activity.Cluster{Type: opts.Type, Name: opts.Name}, port: opts.Port}
-	n.previous = previousModels{opts: &n.opts, writeEmptyModel: n.writeEmptyModelFile, replay: n.replayToCheckpoint}
+	s.names = misroutedCallDetector{cluster: activity.Cluster{Type: opts.Type, Name: opts.Name}, port: opts.Port}
+	s.previous = previousModels{opts: &s.opts, writeEmptyModel: s.writeEmptyModelFile, replay: s.replayToCheckpoint}
 	// Limit the scratch memory, in which calls decode and convert their data, to twice the memory budget for requests.
 	// That is a quarter of all memory.
-	n.scratchLimit = footprint.NewLimit(2 * opts.Limits.Memory.Stats().Limit)
-	n.sizeLimiter = sizeLimiter{max: opts.MaxModel, temporaryBytes: n.temporaryBytes, isLoading: n.isLoadingModel, mixState: n.currentMixSummary, updateSignal: make(chan struct{}, 1)}
-	n.secondCopies.partialCopyWritten = make(chan struct{}, 1)
+	s.scratchLimit = footprint.NewLimit(2 * opts.Limits.Memory.Stats().Limit)
+	s.sizeLimiter = sizeLimiter{max: opts.MaxModel, temporaryBytes: s.temporaryBytes, isLoading: s.isLoadingModel, mixState: s.currentMixSummary, updateSignal: make(chan struct{}, 1)}
+	s.secondCopies.partialCopyWritten = make(chan struct{}, 1)
 	if opts.Connect != nil {
-		n.cluster = newCluster(&n.opts, s)
-		n.unshared = n.newLocalOnlyDataPersister()
+		s.cluster = newCluster(&s.opts, svc)
+		s.unshared = s.newLocalOnlyDataPersister()
 	}
-	n.server = n.newServer()
-	n.registerMethods()
-	n.registerVersionMethods()
+	s.rpcServer = s.newRPCServer()
+	s.registerMethods()
+	s.registerVersionMethods()
 	site := web.Options{
-		Settings: opts.HTTP, Service: s, Name: opts.Name,
+		Settings: opts.HTTP, Service: svc, Name: opts.Name,
 		Program: opts.Program, Version: version.Program, Addr: opts.Addr, Log: opts.Log,
-		Collectors: append(slices.Clone(opts.Collectors), n.metrics()), Processes: n.listClusterProcesses,
+		Collectors: append(slices.Clone(opts.Collectors), s.metrics()), Processes: s.listClusterProcesses,
 	}
-	if n.cluster != nil || opts.State != "" {
-		site.Ready = n.checkReady
+	if s.cluster != nil || opts.State != "" {
+		site.Ready = s.checkReady
 	}
-	n.overview = n.newActivityOverview()
-	site.Overview = n.overview
-	web.Attach(n.server, site)
-	return n, nil
+	s.overview = s.newActivityOverview()
+	site.Overview = s.overview
+	web.Attach(s.rpcServer, site)
+	return s, nil
 }

@@ -13,56 +13,56 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/web/overview"
 )
 
-// newActivityOverview returns the component that serves the activity of the node and its cluster to "jubatus top" and
+// newActivityOverview returns the component that serves the activity of the server and its cluster to "jubatus top" and
 // the web page.
-func (n *Node) newActivityOverview() *overview.Node {
-	epoch := epochReader{node: n}
+func (s *Server) newActivityOverview() *overview.Reporter {
+	epoch := epochReader{node: s}
 	o := overview.Options{
-		Settings: n.opts.Overview,
+		Settings: s.opts.Overview,
 		Kind:     activity.Server,
-		Addr:     func() string { return net.JoinHostPort(n.opts.Addr, strconv.Itoa(n.opts.Port)) },
-		Cluster:  activity.Cluster{Type: n.opts.Type, Name: n.opts.Name},
-		Counted:  n.service.Public,
-		Figures:  func(_ context.Context, f *activity.Figures) { f.Active, f.Epoch = true, epoch.read() },
-		Unshared: n.learnedExamples.Load,
+		Addr:     func() string { return net.JoinHostPort(s.opts.Addr, strconv.Itoa(s.opts.Port)) },
+		Cluster:  activity.Cluster{Type: s.opts.Type, Name: s.opts.Name},
+		Counted:  s.service.Public,
+		Metrics:  func(_ context.Context, f *activity.Metrics) { f.Active, f.Epoch = true, epoch.read() },
+		Unshared: s.learnedExamples.Load,
 	}
 	o.Versions = func(context.Context, activity.Cluster) ([]versions.Version, versions.Lineage) {
-		entries, lineage := n.storedVersions()
+		entries, lineage := s.storedVersions()
 		return lineage.Public(entries), lineage
 	}
-	if n.cluster != nil {
+	if s.cluster != nil {
 		own := o.Cluster
 		o.Clusters = func(context.Context) ([]activity.Cluster, error) {
-			return []activity.Cluster{{Type: own.Type, Name: n.names.userFacingName()}}, nil
+			return []activity.Cluster{{Type: own.Type, Name: s.names.userFacingName()}}, nil
 		}
 		o.Members = func(ctx context.Context, _ activity.Cluster) ([]activity.Process, error) {
-			return n.cluster.members(ctx, own)
+			return s.cluster.members(ctx, own)
 		}
-		o.Figures = func(_ context.Context, f *activity.Figures) {
-			f.Active, f.Delay = n.checkReady() == nil, n.mixStats().Delay.Round(time.Millisecond).Seconds()
+		o.Metrics = func(_ context.Context, f *activity.Metrics) {
+			f.Active, f.Delay = s.checkReady() == nil, s.mixStats().Delay.Round(time.Millisecond).Seconds()
 			f.Epoch = epoch.read()
-			if n.hasEngineAndJournal() && n.hasLearningServer() {
+			if s.hasEngineAndJournal() && s.hasLearningServer() {
 				f.LearnsIn = own.Name
 			}
 		}
-		o.Unshared = func() uint64 { return n.mixStats().Unshared }
-		o.Rounds = n.recentRounds
-		o.Lost = n.cluster.lostServers
+		o.Unshared = func() uint64 { return s.mixStats().Unshared }
+		o.Rounds = s.recentRounds
+		o.Lost = s.cluster.lostServers
 	}
-	return overview.New(n.server, o)
+	return overview.New(s.rpcServer, o)
 }
 
-// epochReader reads the epoch of a node's model without waiting, because a report must not be delayed by a long call.
+// epochReader reads the epoch of a server's model without waiting, because a report must not be delayed by a long call.
 type epochReader struct {
-	node *Node
+	node *Server
 	last atomic.Pointer[uint64]
 }
 
 // read returns the present epoch or, while the model is locked, the one that it has read last. That may be nil.
 func (r *epochReader) read() *uint64 {
-	if n := r.node; n.hasEngineAndJournal() && n.model.TryRLock() {
-		r.last.Store(new(n.replica.Version().Clears))
-		n.model.RUnlock()
+	if s := r.node; s.hasEngineAndJournal() && s.model.TryRLock() {
+		r.last.Store(new(s.replica.Version().Epoch))
+		s.model.RUnlock()
 	}
 	return r.last.Load()
 }
@@ -84,16 +84,16 @@ func (c *cluster) lostServers() []activity.Loss {
 }
 
 // mixStats returns what the mixer has done, if it exists yet.
-func (n *Node) mixStats() mix.Stats {
-	if !n.hasEngineAndJournal() {
+func (s *Server) mixStats() mix.Stats {
+	if !s.hasEngineAndJournal() {
 		return mix.Stats{}
 	}
-	return n.cluster.mixer.Stats()
+	return s.cluster.mixer.Stats()
 }
 
 // recentRounds returns the latest rounds of the mixer.
-func (n *Node) recentRounds() []activity.Round {
-	recent := n.mixStats().Recent
+func (s *Server) recentRounds() []activity.Round {
+	recent := s.mixStats().Recent
 	rounds := make([]activity.Round, len(recent))
 	for i, r := range recent {
 		rounds[i] = activity.Round{

@@ -14,29 +14,29 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/wire/updateid"
 )
 
-// This file connects a node with the ring in its cluster's manifest.
+// This file connects a server with the ring in its cluster's manifest.
 
-// newHandover returns the component that moves the data of keys between this node and others when the ring changes, or
-// nil if the manifest assigns no keys to this node.
-func (n *Node) newHandover() *handover.Handover {
-	c := n.cluster
-	if !c.member.Epochs || !n.service.Divided || !n.service.Ring {
+// newHandover returns the component that moves the data of keys between this server and others when the ring changes, or
+// nil if the manifest assigns no keys to this server.
+func (s *Server) newHandover() *handover.Handover {
+	c := s.cluster
+	if !c.member.Epochs || !s.service.Divided || !s.service.Ring {
 		return nil
 	}
 	copies := 1
-	for _, m := range n.service.Methods {
+	for _, m := range s.service.Methods {
 		copies = max(copies, m.Copies)
 	}
 	var doubles func() bool
-	if n.service.Doubles() {
-		doubles = func() bool { return n.capabilities.Collector != nil }
-		n.tally.ringCopies = c.Copies
+	if s.service.Doubles() {
+		doubles = func() bool { return s.capabilities.Collector != nil }
+		s.tally.ringCopies = c.Copies
 	}
 	return handover.New(handover.Server{
-		Member: c.member, Life: n.life, Copies: copies, Doubles: doubles,
-		Releases: n.service.Type == "graph" || n.service.Doubles(), Conditional: n.methodNeedsOwnerWithAllData,
-		Compare: n.fetchMissingDataFromPeers, Empty: n.isEngineKnownEmpty, Epoch: func() uint64 { return n.replica.Current().Clears },
-		Call: c.call, Probe: c.callOnProbeConnection, Ready: func() { c.membership.Status.Report(membership.Collected) }, Log: n.log,
+		Member: c.member, Life: s.life, Copies: copies, Doubles: doubles,
+		Releases: s.service.Type == "graph" || s.service.Doubles(), Conditional: s.methodNeedsOwnerWithAllData,
+		Compare: s.fetchMissingDataFromPeers, Empty: s.isEngineKnownEmpty, Epoch: func() uint64 { return s.replica.Current().Epoch },
+		Call: c.call, Probe: c.callOnProbeConnection, Ready: func() { c.membership.Status.Report(membership.Collected) }, Log: s.log,
 	})
 }
 
@@ -46,33 +46,33 @@ func (n *Node) newHandover() *handover.Handover {
 // That is only so for remove_node in a graph whose configuration selects edition 1 of the algorithm (see
 // docs/editions.md). That edition looks for the vertex's edges in this server's data alone. Later editions ask all
 // servers for edges, so any substitute for the owner can record the removal.
-func (n *Node) methodNeedsOwnerWithAllData(method string) bool {
-	return method == "remove_node" && !n.capabilities.ReadsAllServers
+func (s *Server) methodNeedsOwnerWithAllData(method string) bool {
+	return method == "remove_node" && !s.capabilities.ReadsAllServers
 }
 
-// fetchMissingDataFromPeers fetches the data that this node lacks from the other nodes, and returns once they are on
+// fetchMissingDataFromPeers fetches the data that this server lacks from the other servers, and returns once they are on
 // disk.
-func (n *Node) fetchMissingDataFromPeers(ctx context.Context) error {
-	// An engine that cannot compare its data with those of other nodes gets all its data through MIX, so there is
+func (s *Server) fetchMissingDataFromPeers(ctx context.Context) error {
+	// An engine that cannot compare its data with those of other servers gets all its data through MIX, so there is
 	// nothing to fetch.
-	if n.replica.Rejoin.Compare != nil {
-		if err := n.tryCompareWithOwners(ctx); err != nil {
+	if s.replica.Rejoin.Compare != nil {
+		if err := s.tryCompareWithOwners(ctx); err != nil {
 			return err
 		}
 	}
-	if collector := n.capabilities.Collector; collector != nil {
-		if err := n.runHandlerAsInternalCall(ctx, collector.Collect); err != nil {
+	if collector := s.capabilities.Collector; collector != nil {
+		if err := s.runHandlerAsInternalCall(ctx, collector.Collect); err != nil {
 			return err
 		}
 	}
-	return n.journal.Flush(ctx)
+	return s.journal.Flush(ctx)
 }
 
 // isEngineKnownEmpty reports whether the engine is known to have no data.
-func (n *Node) isEngineKnownEmpty() bool {
-	n.model.RLock()
-	defer n.model.RUnlock()
-	return n.capabilities.Emptiness != nil && n.capabilities.Emptiness.Empty()
+func (s *Server) isEngineKnownEmpty() bool {
+	s.model.RLock()
+	defer s.model.RUnlock()
+	return s.capabilities.Emptiness != nil && s.capabilities.Emptiness.Empty()
 }
 
 // handoverCallOf returns the parts of req, a call of m, that the handover needs to decide whether this server is the
@@ -96,14 +96,14 @@ func handoverCallOf(m *service.Method, req *rpc.Request) handover.Call {
 	return c
 }
 
-// requireOwnership returns a handler that passes a call of m to h only if the manifest lets this node execute it.
-func (n *Node) requireOwnership(m *service.Method, h rpc.Handler) rpc.Handler {
-	if n.cluster == nil || n.cluster.handover == nil || m.Routing == service.Broadcast {
+// requireOwnership returns a handler that passes a call of m to h only if the manifest lets this server execute it.
+func (s *Server) requireOwnership(m *service.Method, h rpc.Handler) rpc.Handler {
+	if s.cluster == nil || s.cluster.handover == nil || m.Routing == service.Broadcast {
 		return h
 	}
 	return func(ctx context.Context, req *rpc.Request, out []byte) (result []byte, err error) {
 		c := handoverCallOf(m, req)
-		err = n.cluster.handover.Execute(ctx, &c, func() (err error) {
+		err = s.cluster.handover.Execute(ctx, &c, func() (err error) {
 			result, err = h(ctx, req, out)
 			return err
 		})
@@ -112,7 +112,7 @@ func (n *Node) requireOwnership(m *service.Method, h rpc.Handler) rpc.Handler {
 }
 
 // convertHandoverRefusal returns err as a lifecycle.Refusal if the handover has refused the call, so that it is not
-// logged as a failure of this node.
+// logged as a failure of this server.
 func convertHandoverRefusal(err error) error {
 	if err != nil && errors.As(err, new(handover.Refusal)) {
 		return lifecycle.Refusal(err.Error())
@@ -121,26 +121,26 @@ func convertHandoverRefusal(err error) error {
 }
 
 // registerManifestMethods registers the methods with which proxies and servers follow the manifest.
-func (n *Node) registerManifestMethods() {
-	c := n.cluster
-	n.server.HandleUnbounded(manifest.GetMethod, func(_ context.Context, _ *rpc.Request, out []byte) ([]byte, error) {
+func (s *Server) registerManifestMethods() {
+	c := s.cluster
+	s.rpcServer.HandleUnbounded(manifest.GetMethod, func(_ context.Context, _ *rpc.Request, out []byte) ([]byte, error) {
 		return mpack.AppendRaw(out, c.member.Placement().Text()), nil
 	})
 	if c.handover == nil {
 		return
 	}
-	n.server.HandleUnbounded(manifest.MissedMethod, func(_ context.Context, _ *rpc.Request, out []byte) ([]byte, error) {
+	s.rpcServer.HandleUnbounded(manifest.MissedMethod, func(_ context.Context, _ *rpc.Request, out []byte) ([]byte, error) {
 		c.handover.Missed()
 		return mpack.AppendBool(out, true), nil
 	})
-	n.server.HandleUnbounded(handover.BypassedMethod, func(_ context.Context, req *rpc.Request, out []byte) ([]byte, error) {
+	s.rpcServer.HandleUnbounded(handover.BypassedMethod, func(_ context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 		r := mpack.NewReader(req.Params)
 		d := mpack.Decode(&r)
 		var name, id string
 		d.Tuple(&name, &id)
 		return mpack.AppendUint(out, c.handover.Bypassed(id)), d.Err()
 	})
-	n.server.HandleUnbounded(handover.BarrierMethod, func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
+	s.rpcServer.HandleUnbounded(handover.BarrierMethod, func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 		r := mpack.NewReader(req.Params)
 		d := mpack.Decode(&r)
 		d.ArrayOf(2)

@@ -5,13 +5,13 @@ import (
 	"github.com/jubatus/jubatus-go/learner/cluster/mix"
 )
 
-// This file connects a node with its consumers.Service.
+// This file connects a server with its consumers.Service.
 
-// newConsumerService returns the service that tracks the model's read positions in message topics. The node must have
+// newConsumerService returns the service that tracks the model's read positions in message topics. The server must have
 // its engine and its journal.
-func (n *Node) newConsumerService() *consumers.Service {
-	server := consumers.Server{ID: n.opts.nodeID(), Run: n.tally.run, Model: n.replica, Stored: n.storedEngine, Journal: n.durable}
-	if c := n.cluster; c != nil {
+func (s *Server) newConsumerService() *consumers.Service {
+	server := consumers.Server{ID: s.opts.serverID(), Incarnation: s.tally.incarnation, Model: s.replica, Stored: s.storedEngine, Journal: s.durable}
+	if c := s.cluster; c != nil {
 		server.Cluster = &consumers.Cluster{
 			Member: c.member, Linear: c.Mixer == mix.LinearMixer, Wanted: c.Versions.Name, Certs: c.Access.Certs,
 			Timeout: c.CallTimeout(), Advanced: func() { c.mixer.Updated(0) }, Identified: c.keepClusterID,
@@ -22,7 +22,7 @@ func (n *Node) newConsumerService() *consumers.Service {
 
 // clearModelKeepPredictions implements member.Server.Preserve. It calls the function empty to clear a model that
 // is being replaced. It keeps the predictions that wait for labels, but forgets the read positions in message topics.
-func (n *Node) clearModelKeepPredictions(empty func() error) error {
-	n.consumers.Forget()
-	return n.lateLabels.Preserve(empty)
+func (s *Server) clearModelKeepPredictions(empty func() error) error {
+	s.consumers.Forget()
+	return s.lateLabels.Preserve(empty)
 }

@@ -26,7 +26,7 @@ import (
 // When a model is replaced, the old one is only preserved as hard links to its checkpoint and journal. This file turns
 // these into a model file afterwards, which is archived so that the replacement can be undone.
 
-// setAsideModel is the model that the node had before its last replacement.
+// setAsideModel is the model that the server had before its last replacement.
 type setAsideModel struct {
 	replica.Aside
 
@@ -34,7 +34,7 @@ type setAsideModel struct {
 	report versions.Report
 }
 
-// previousModels remembers the model that the node had before the last replacement, and converts such replaced models
+// previousModels remembers the model that the server had before the last replacement, and converts such replaced models
 // to model files.
 type previousModels struct {
 	opts *Options
@@ -46,7 +46,7 @@ type previousModels struct {
 	replay func(ctx context.Context, dir string) error
 
 	// last is the most recently replaced model. It is nil until the first replacement, and always nil in a standalone
-	// node.
+	// server.
 	last atomic.Pointer[setAsideModel]
 
 	// convertLock is held while a previous model is converted to a file.
@@ -118,7 +118,7 @@ func (m *previousModels) convertToModelFile(ctx context.Context, aside, dir stri
 	}
 
 	if child := m.opts.Checkpoint; child != nil {
-		err = child(ctx, dir, m.opts.nodeID())
+		err = child(ctx, dir, m.opts.serverID())
 	} else {
 		err = m.replay(ctx, dir)
 	}
@@ -132,59 +132,59 @@ func (m *previousModels) convertToModelFile(ctx context.Context, aside, dir stri
 	return checkpoint.ModelPath(dir, list[0]), nil
 }
 
-// newDetachedEngine returns an empty engine that is not connected to the node, for conversions.
-func (n *Node) newDetachedEngine() (engine.Engine, error) {
-	env := engine.Env{ID: n.opts.nodeID(), Now: n.opts.Now, Log: slog.New(slog.DiscardHandler)}
-	if n.cluster != nil {
-		env.Cluster, env.Foreign, env.Peers = true, n.opts.Foreign, engine.Alone{}
+// newDetachedEngine returns an empty engine that is not connected to the server, for conversions.
+func (s *Server) newDetachedEngine() (engine.Engine, error) {
+	env := engine.Env{ID: s.opts.serverID(), Now: s.opts.Now, Log: slog.New(slog.DiscardHandler)}
+	if s.cluster != nil {
+		env.Cluster, env.CompatibilityMode, env.Peers = true, s.opts.CompatibilityMode, engine.Alone{}
 	}
-	return n.factory(n.config, env)
+	return s.factory(s.config, env)
 }
 
 // writeEmptyModelFile writes a model file with an empty model, and returns its path.
-func (n *Node) writeEmptyModelFile(path string) (string, error) {
-	e, err := n.newDetachedEngine()
+func (s *Server) writeEmptyModelFile(path string) (string, error) {
+	e, err := s.newDetachedEngine()
 	if err != nil {
 		return "", err
 	}
 
-	system := n.newFileMetadata("version")
+	system := s.newFileMetadata("version")
 	// An empty model has the configured columns, and not those that the present model was learned with.
-	system.Config = n.configText
+	system.Config = s.configText
 	return path, modelfile.Detailed(modelfile.Write(path, files.Private, system, e.Pack(nil)))
 }
 
 // replayToCheckpoint applies the journal in dir to the checkpoint in dir. It does in this process what
 // Options.Checkpoint does in a child process.
-func (n *Node) replayToCheckpoint(ctx context.Context, dir string) error {
-	e, err := n.newDetachedEngine()
+func (s *Server) replayToCheckpoint(ctx context.Context, dir string) error {
+	e, err := s.newDetachedEngine()
 	if err != nil {
 		return err
 	}
 	return durable.New(durable.Options{
-		Dir: dir, Service: n.service, Engine: e, Model: new(sync.RWMutex), Config: n.config, Text: n.configText, Now: n.opts.Now,
-		Log: slog.New(slog.DiscardHandler), Cluster: n.durable.Cluster, Foreign: n.opts.Foreign, Mixing: mix.Repeating,
-	}).Repeat(ctx)
+		Dir: dir, Service: s.service, Engine: e, Model: new(sync.RWMutex), Config: s.config, Text: s.configText, Now: s.opts.Now,
+		Log: slog.New(slog.DiscardHandler), Cluster: s.durable.Cluster, CompatibilityMode: s.opts.CompatibilityMode, Mixing: mix.Replayers,
+	}).Replay(ctx)
 }
 
 // rememberReplacedModel records that the present model was preserved in aside, and is replaced at the time ended. It
 // implements member.Server.Retired.
-func (n *Node) rememberReplacedModel(aside replica.Aside, ended time.Time) {
-	if r, err := n.modelVersionMetadata(); err == nil && n.durable != nil {
+func (s *Server) rememberReplacedModel(aside replica.Aside, ended time.Time) {
+	if r, err := s.modelVersionMetadata(); err == nil && s.durable != nil {
 		// Subtract a microsecond, so that looking up the model for the time r.Ended finds the old model, and not its
 		// successor.
 		r.Ended = ended.Add(-time.Microsecond)
-		n.previous.last.Store(&setAsideModel{aside, r})
+		s.previous.last.Store(&setAsideModel{aside, r})
 	}
 }
 
 // handleVersionReport returns the metadata for archiving a version: that of the present model or, if r asks for it, of
 // the model that was replaced last. It handles versions.MethodReport.
-func (n *Node) handleVersionReport(_ context.Context, r versions.Request) (versions.Report, error) {
+func (s *Server) handleVersionReport(_ context.Context, r versions.Request) (versions.Report, error) {
 	if !r.Previous || r.Epoch == nil {
-		return n.modelVersionMetadata()
+		return s.modelVersionMetadata()
 	}
-	p, err := n.previous.lastReplacedInEpoch(*r.Epoch)
+	p, err := s.previous.lastReplacedInEpoch(*r.Epoch)
 	if err != nil {
 		return versions.Report{}, err
 	}

@@ -19,8 +19,8 @@ import (
 	"github.com/jubatus/jubatus-go/learner/replica"
 )
 
-// This file replaces the model of a standalone node that has a state directory, for load and rollback alike. The new
-// model is staged while the old one still answers. Then the old one is set aside, the node switches to the new one, and
+// This file replaces the model of a standalone server that has a state directory, for load and rollback alike. The new
+// model is staged while the old one still answers. Then the old one is set aside, the server switches to the new one, and
 // the stored list of replacements (versions.Lineage) is updated. Finally, the old model is archived as a version if
 // possible. Updates wait only for the switch.
 
@@ -63,23 +63,23 @@ func (h *versionHistory) replace(ctx context.Context, r incomingModelFile) (undo
 // adds the replacement to the stored list of replacements (versions.Lineage) as soon as the new model answers calls,
 // even if the new model is not on disk yet.
 func (h *versionHistory) switchToModelFromFile(ctx context.Context, r *incomingModelFile, old *setAsideModel) error {
-	n := h.n
-	n.files.loadLock.Lock()
-	defer n.files.loadLock.Unlock()
-	n.log.Info("starting load from " + r.path)
+	s := h.n
+	s.files.loadLock.Lock()
+	defer s.files.loadLock.Unlock()
+	s.log.Info("starting load from " + r.path)
 	f, err := modelfile.ReadSaved(r.path)
 	if err != nil {
 		return err
 	}
-	commit, err := n.prepareModelFromFile(f, r.path)
+	commit, err := s.prepareModelFromFile(f, r.path)
 	if err != nil {
 		return err
 	}
-	s := replica.Switch{Size: len(f.User), Keep: replica.Previous}
-	if n.loadsModelUnaltered(f) {
-		s.File = filepath.Join(n.opts.State, stagedFile)
-		defer os.Remove(s.File) //nolint:errcheck // the file has usually been renamed to a checkpoint
-		if err := n.writeStagedModel(s.File, f); err != nil {
+	change := replica.Switch{Size: len(f.User), Keep: replica.Previous}
+	if s.loadsModelUnaltered(f) {
+		change.File = filepath.Join(s.opts.State, stagedFile)
+		defer os.Remove(change.File) //nolint:errcheck // the file has usually been renamed to a checkpoint
+		if err := s.writeStagedModel(change.File, f); err != nil {
 			return err
 		}
 	}
@@ -89,38 +89,38 @@ func (h *versionHistory) switchToModelFromFile(ctx context.Context, r *incomingM
 		r.sourceVersion = h.archiveModelFile(ctx, versions.ModelFile{Path: r.path, Config: f.System.Config, Examples: r.examples})
 	}
 
-	s.Before = func() {
-		reports, _ := h.Reports(ctx) // Reports fails only while the node is starting
+	change.Before = func() {
+		reports, _ := h.Reports(ctx) // Reports fails only while the server is starting
 		old.report = reports[0]
 		old.report.Ended = time.Now()
 	}
 	committed := false
-	s.Commit = func() {
+	change.Commit = func() {
 		commit()
-		n.replica.Replace(nil, n.replica.Version().Cleared())
+		s.replica.Replace(nil, s.replica.Version().Cleared())
 		committed = true
 	}
-	old.Aside, err = n.durable.Switch(ctx, s)
+	old.Aside, err = s.durable.Switch(ctx, change)
 	if committed {
 		h.recordReplacementInLineage(r.cause, r.sourceVersion)
 	}
 	return err
 }
 
-func (n *Node) writeStagedModel(path string, f *modelfile.File) error {
+func (s *Server) writeStagedModel(path string, f *modelfile.File) error {
 	model, err := f.Model()
 	if err == nil {
-		err = member.CheckStaging(n.opts.State, len(f.User))
+		err = member.CheckStaging(s.opts.State, len(f.User))
 	}
 	if err != nil {
 		return err
 	}
 
-	system := n.newFileMetadata("checkpoint")
-	system.Config = n.configForLoadedModel(f.System.Config)
+	system := s.newFileMetadata("checkpoint")
+	system.Config = s.configForLoadedModel(f.System.Config)
 	if err := modelfile.Write(path, files.Private, system, model.Rest()); err != nil {
 		// If the disk is full, report that, because it is clearer than the error of the write.
-		return cmp.Or(saves.CheckSpace(n.opts.State, int64(len(f.User))), err)
+		return cmp.Or(saves.CheckSpace(s.opts.State, int64(len(f.User))), err)
 	}
 	return nil
 }
@@ -149,7 +149,7 @@ func (h *versionHistory) archiveReplacedModel(ctx context.Context, old replacedM
 	return undo
 }
 
-// replacedModel is the model that a standalone node had before a replacement. It implements versions.Model.
+// replacedModel is the model that a standalone server had before a replacement. It implements versions.Model.
 type replacedModel struct {
 	*versionHistory
 	setAsideModel
@@ -193,7 +193,7 @@ func (h *versionHistory) rollback(ctx context.Context, r versions.Request) (vers
 	return undo, nil
 }
 
-// checkAcceptsModelUploads returns an error unless the node serves, and can keep the model that a file would replace.
+// checkAcceptsModelUploads returns an error unless the server serves, and can keep the model that a file would replace.
 func (h *versionHistory) checkAcceptsModelUploads() error {
 	if err := h.n.checkReady(); err != nil || h.n.durable != nil {
 		return err

@@ -11,8 +11,8 @@ type engineReport struct {
 	// status has the engine's entries of get_status.
 	status map[string]string
 
-	// quality has the figures of engine.Evaluated.
-	quality []engine.Figure
+	// quality has the metrics of engine.Evaluated.
+	quality []engine.Metric
 }
 
 // modelLockTimeout is how long currentReport waits for the model's lock. The lock can be unavailable for longer than
@@ -21,25 +21,25 @@ const modelLockTimeout = 100 * time.Millisecond
 
 // currentReport returns the engine's current report. If the model's lock is not available within modelLockTimeout, it
 // returns the previous report instead.
-func (n *Node) currentReport() *engineReport {
-	for began := time.Now(); !n.model.TryRLock(); time.Sleep(time.Millisecond) {
+func (s *Server) currentReport() *engineReport {
+	for began := time.Now(); !s.model.TryRLock(); time.Sleep(time.Millisecond) {
 		if time.Since(began) > modelLockTimeout {
-			if last := n.lastReport.Load(); last != nil {
+			if last := s.lastReport.Load(); last != nil {
 				return last
 			}
 			return &engineReport{}
 		}
 	}
-	defer n.model.RUnlock()
+	defer s.model.RUnlock()
 	r := &engineReport{status: make(map[string]string)}
 	set := func(key, value string) { r.status[key] = value }
-	n.engine.Status(set)
-	if store := n.capabilities.Waiting; store != nil {
+	s.engine.Status(set)
+	if store := s.capabilities.Waiting; store != nil {
 		store.Status(set)
 	}
-	if e := n.capabilities.Evaluated; e != nil {
+	if e := s.capabilities.Evaluated; e != nil {
 		r.quality = e.Quality()
 	}
-	n.lastReport.Store(r)
+	s.lastReport.Store(r)
 	return r
 }

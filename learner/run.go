@@ -21,7 +21,7 @@ import (
 
 // nodeRunner has the state of one execution of Run.
 type nodeRunner struct {
-	*Node
+	*Server
 	listener net.Listener
 
 	// serveErr receives the error with which the RPC server ends. The channel is nil until the server has been started.
@@ -36,43 +36,43 @@ type nodeRunner struct {
 	stopWatchdog func()
 }
 
-// Run starts the node and answers calls. It stops gracefully and returns nil when ctx is done or the node is removed
-// from its cluster. It returns a *daemon.ExitError if the node could not be started, or if ctx was done before the node
+// Run starts the server and answers calls. It stops gracefully and returns nil when ctx is done or the server is removed
+// from its cluster. It returns a *daemon.ExitError if the server could not be started, or if ctx was done before the server
 // had started.
-func (n *Node) Run(ctx context.Context) error {
-	n.logStartup()
-	n.useStateDirFromAgent(statedir.FromContext(ctx))
-	r := &nodeRunner{Node: n, notifyServing: func() {}, stopWatchdog: func() {}}
-	if n.opts.Serving != nil {
-		r.notifyServing = sync.OnceFunc(n.opts.Serving)
+func (s *Server) Run(ctx context.Context) error {
+	s.logStartup()
+	s.useStateDirFromAgent(statedir.FromContext(ctx))
+	r := &nodeRunner{Server: s, notifyServing: func() {}, stopWatchdog: func() {}}
+	if s.opts.Serving != nil {
+		r.notifyServing = sync.OnceFunc(s.opts.Serving)
 	}
-	if store := n.opts.Versions.Store; store != "" {
+	if store := s.opts.Versions.Store; store != "" {
 		// Register a callback that deletes old versions when the disk is full. It is registered for the parent of the
 		// state directory, because a default state directory can be renamed within its parent.
-		defer files.OnFull(filepath.Dir(n.opts.State), store.Reclaim)()
+		defer files.OnFull(filepath.Dir(s.opts.State), store.Reclaim)()
 	}
 	start := r.startStandalone
-	if n.cluster != nil {
+	if s.cluster != nil {
 		start = r.startInCluster
 	}
 	err := start(ctx)
 	if err == nil {
 		r.notifyServing()
 		err = r.awaitStop(ctx)
-	} else if ctx.Err() != nil && n.life.State().Cached {
-		// The node has already served its stored model, so being stopped now is not a failed start.
+	} else if ctx.Err() != nil && s.life.State().Cached {
+		// The server has already served its stored model, so being stopped now is not a failed start.
 		err = nil
 	}
 	if failed := r.stop(ctx); failed != nil && err == nil {
-		return n.exitError(context.WithoutCancel(ctx), failed)
+		return s.exitError(context.WithoutCancel(ctx), failed)
 	}
-	return n.exitError(ctx, err)
+	return s.exitError(ctx, err)
 }
 
-// restoreWait is how long clients of a standalone node wait for a connection while it restores its model.
+// restoreWait is how long clients of a standalone server wait for a connection while it restores its model.
 const restoreWait = 2 * time.Second
 
-// startStandalone starts a standalone node.
+// startStandalone starts a standalone server.
 func (r *nodeRunner) startStandalone(ctx context.Context) error {
 	if err := r.buildComponents(ctx); err != nil {
 		return err
@@ -100,7 +100,7 @@ func (r *nodeRunner) startStandalone(ctx context.Context) error {
 	return nil
 }
 
-// startInCluster starts a node of a cluster. Its port is open from the beginning, so that it can say
+// startInCluster starts a server of a cluster. Its port is open from the beginning, so that it can say
 // what it is waiting for.
 func (r *nodeRunner) startInCluster(ctx context.Context) error {
 	c := r.cluster
@@ -150,7 +150,7 @@ func (r *nodeRunner) startInCluster(ctx context.Context) error {
 	return nil
 }
 
-// awaitPeers calls Options.AwaitPeers. Meanwhile the node refuses calls with the reason, even if it has begun to serve
+// awaitPeers calls Options.AwaitPeers. Meanwhile the server refuses calls with the reason, even if it has begun to serve
 // its stored model without the coordination service.
 func (r *nodeRunner) awaitPeers(ctx context.Context) error {
 	if r.opts.AwaitPeers == nil {
@@ -169,7 +169,7 @@ func (r *nodeRunner) awaitPeers(ctx context.Context) error {
 	return err
 }
 
-// syncEpochAndRegister brings the restored model into the cluster's epoch, and registers the node.
+// syncEpochAndRegister brings the restored model into the cluster's epoch, and registers the server.
 func (r *nodeRunner) syncEpochAndRegister(ctx context.Context) error {
 	c := r.cluster
 	if err := c.membership.Protocol.Enter(ctx); err != nil {
@@ -180,12 +180,12 @@ func (r *nodeRunner) syncEpochAndRegister(ctx context.Context) error {
 			return err
 		}
 		r.life.Set(lifecycle.State{Phase: lifecycle.Comparing, Reason: "it is comparing its data with those of the others"})
-	} else if s := r.life.State(); !s.Cached || !r.cachedManifestAllowsServing() {
+	} else if state := r.life.State(); !state.Cached || !r.cachedManifestAllowsServing() {
 		r.life.Set(lifecycle.State{Phase: lifecycle.Joining, Reason: "it is registering with its cluster"})
 	} else {
 		r.life.Set(lifecycle.State{Phase: lifecycle.Serving})
 	}
-	// Start watching for timestamps in the future before registering, because after a crash, the node accepts updates
+	// Start watching for timestamps in the future before registering, because after a crash, the server accepts updates
 	// while it waits to register.
 	if r.timestampCorrector() != nil {
 		r.stopFuncs = append(r.stopFuncs, r.watchFutureTimestamps(ctx))
@@ -200,14 +200,14 @@ func (r *nodeRunner) syncEpochAndRegister(ctx context.Context) error {
 	}
 	r.unshared.Announce(ctx)
 	if r.mustCompareDataOnRejoin() {
-		if err := r.compareWithOwners(ctx); err != nil {
+		if err := r.reconcileWithOwners(ctx); err != nil {
 			return err
 		}
 	}
 	return ctx.Err()
 }
 
-// listen opens the node's RPC port, unless Options.Listener already provides a listener.
+// listen opens the server's RPC port, unless Options.Listener already provides a listener.
 func (r *nodeRunner) listen() (err error) {
 	if r.listener = r.opts.Listener; r.listener == nil {
 		r.listener, err = daemon.Listen(r.opts.Bind, r.opts.Port)
@@ -227,12 +227,12 @@ func (r *nodeRunner) listen() (err error) {
 func (r *nodeRunner) serve() {
 	r.serveErr = make(chan error, 1)
 	go func() {
-		r.serveErr <- r.server.Serve(r.listener)
+		r.serveErr <- r.rpcServer.Serve(r.listener)
 		close(r.serveErr)
 	}()
 }
 
-// startBackground starts the node's background tasks. The port must be open, and the node prepared.
+// startBackground starts the server's background tasks. The port must be open, and the server prepared.
 func (r *nodeRunner) startBackground() {
 	r.life.Set(lifecycle.State{Phase: lifecycle.Restoring, Reason: "it is starting"})
 	r.log.Info(fmt.Sprintf("start listening at port %d", r.opts.Port))
@@ -240,7 +240,7 @@ func (r *nodeRunner) startBackground() {
 	r.stopFuncs = append(r.stopFuncs, r.sizeLimiter.start(), r.lateLabels.Start(), r.skew.start())
 }
 
-// awaitStop waits until the node must stop.
+// awaitStop waits until the server must stop.
 func (r *nodeRunner) awaitStop(ctx context.Context) error {
 	var shutdownRequested <-chan struct{}
 	if r.cluster != nil {
@@ -250,14 +250,14 @@ func (r *nodeRunner) awaitStop(ctx context.Context) error {
 	case <-ctx.Done():
 	case <-shutdownRequested:
 	case err := <-r.serveErr:
-		// The node closes its listener only after this wait, so the RPC server has ended because of an error of the
+		// The server closes its listener only after this wait, so the RPC server has ended because of an error of the
 		// operating system.
 		return r.exitError(context.WithoutCancel(ctx), fmt.Errorf("RPC server: %w", err))
 	}
 	return nil
 }
 
-// stop shuts down all parts of the node that have been started. It returns an error if the model could not be saved.
+// stop shuts down all parts of the server that have been started. It returns an error if the model could not be saved.
 func (r *nodeRunner) stop(ctx context.Context) error {
 	for _, stop := range r.stopFuncs {
 		stop()
@@ -265,7 +265,7 @@ func (r *nodeRunner) stop(ctx context.Context) error {
 	r.shutdownCluster(!errors.Is(context.Cause(ctx), daemon.ErrPause))
 
 	// Stop the watchdog only after the steps above. If the disk hangs in one of them, the watchdog must still be able
-	// to withdraw the node from its cluster.
+	// to withdraw the server from its cluster.
 	r.stopWatchdog()
 	if r.serveErr == nil {
 		return nil
@@ -275,7 +275,7 @@ func (r *nodeRunner) stop(ctx context.Context) error {
 		r.log.Info("stopping RPC server")
 	}
 	// Complete pending calls, however long they take.
-	r.server.Shutdown(context.WithoutCancel(ctx)) //nolint:errcheck // it only fails if its context ends, and this one never does
+	r.rpcServer.Shutdown(context.WithoutCancel(ctx)) //nolint:errcheck // it only fails if its context ends, and this one never does
 	<-r.serveErr
 	if !prepared {
 		return nil
@@ -287,42 +287,42 @@ func (r *nodeRunner) stop(ctx context.Context) error {
 	return r.unshared.Close(context.WithoutCancel(ctx))
 }
 
-// shutdownCluster ends the node's part in its cluster, if it is in one. If leave is set, it also tries to remove the
-// node from the list of members in the manifest.
-func (n *Node) shutdownCluster(leave bool) {
-	if n.cluster != nil {
-		joined := n.life.State().Phase >= lifecycle.Joining
-		n.life.End(lifecycle.Draining)
-		if n.cluster.mixer != nil {
-			size := n.sizeLimiter.size.Load()
-			if store := n.capabilities.Waiting; store != nil && store.Size() > 0 {
+// shutdownCluster ends the server's part in its cluster, if it is in one. If leave is set, it also tries to remove the
+// server from the list of members in the manifest.
+func (s *Server) shutdownCluster(leave bool) {
+	if s.cluster != nil {
+		joined := s.life.State().Phase >= lifecycle.Joining
+		s.life.End(lifecycle.Draining)
+		if s.cluster.mixer != nil {
+			size := s.sizeLimiter.size.Load()
+			if store := s.capabilities.Waiting; store != nil && store.Size() > 0 {
 				size += store.Size()
-				if n.hasLearningServer() {
-					n.callTracker.extraQuietWait = labelGrace
+				if s.hasLearningServer() {
+					s.callTracker.extraQuietWait = labelGrace
 				}
 			}
-			handOverPredictions := n.lateLabels.Bequeath
-			// A node that has not joined must not hand over its predictions, because they may be from before a clear.
+			handOverPredictions := s.lateLabels.Bequeath
+			// A server that has not joined must not hand over its predictions, because they may be from before a clear.
 			if !joined {
 				handOverPredictions = func(context.Context) error { return nil }
 			}
-			n.cluster.stopMixing(leave, size, n.callTracker.extraQuietWait, handOverPredictions)
+			s.cluster.stopMixing(leave, size, s.callTracker.extraQuietWait, handOverPredictions)
 		}
 		if joined {
-			n.unshared.Report()
+			s.unshared.Report()
 		}
-		n.cluster.shutdown()
-		n.log.Info("leaving from the cluster " + n.opts.Name)
+		s.cluster.shutdown()
+		s.log.Info("leaving from the cluster " + s.opts.Name)
 	}
 }
 
-// offlineWait is how long a node whose state directory belongs to a cluster waits for the coordination service before
+// offlineWait is how long a server whose state directory belongs to a cluster waits for the coordination service before
 // it serves its stored model. Until it has read the manifest, it cannot know whether the model was cleared or replaced.
 const offlineWait = 4 * time.Second
 
 // awaitCoordinator waits for the coordination service. If that takes longer than offlineWait and the state directory
-// belongs to a member of a cluster, it starts the node from the stored model in the meantime (see
-// startWithoutCoordinator). The result offline reports whether the node was started in this way.
+// belongs to a member of a cluster, it starts the server from the stored model in the meantime (see
+// startWithoutCoordinator). The result offline reports whether the server was started in this way.
 func (r *nodeRunner) awaitCoordinator(ctx context.Context) (offline bool, err error) {
 	c := r.cluster
 	text, member := c.member.Offline()
@@ -347,8 +347,8 @@ func (r *nodeRunner) awaitCoordinator(ctx context.Context) (offline bool, err er
 	return offline, <-connected
 }
 
-// startWithoutCoordinator starts the node without the coordination service. It restores the model with text, the cached
-// configuration, and serves it if the cached manifest allows that. It does nothing if the node's own configuration file
+// startWithoutCoordinator starts the server without the coordination service. It restores the model with text, the cached
+// configuration, and serves it if the cached manifest allows that. It does nothing if the server's own configuration file
 // differs from text.
 func (r *nodeRunner) startWithoutCoordinator(ctx context.Context, text string) (prepared bool, err error) {
 	var own *config.Value
@@ -383,14 +383,14 @@ func (r *nodeRunner) startWithoutCoordinator(ctx context.Context, text string) (
 	return true, nil
 }
 
-// cachedManifestAllowsServing reports whether the cached manifest lets the node serve.
-func (n *Node) cachedManifestAllowsServing() bool {
-	m, version := n.cluster.member, n.replica.Current()
+// cachedManifestAllowsServing reports whether the cached manifest lets the server serve.
+func (s *Server) cachedManifestAllowsServing() bool {
+	m, version := s.cluster.member, s.replica.Current()
 	return m.Serving() && version.Name != 0 && m.Cached().Admits(version)
 }
 
-// verifyOfflineStart joins the cluster after the node has started without the coordination service. It returns an error
-// if the cached state with which the node started turns out to be outdated.
+// verifyOfflineStart joins the cluster after the server has started without the coordination service. It returns an error
+// if the cached state with which the server started turns out to be outdated.
 func (r *nodeRunner) verifyOfflineStart(ctx context.Context) error {
 	c := r.cluster
 	if err := r.joinClusterAndLog(ctx); err != nil {
@@ -406,10 +406,10 @@ func (r *nodeRunner) verifyOfflineStart(ctx context.Context) error {
 	return c.member.Connect(ctx)
 }
 
-// configFileText returns the text of the node's configuration file, or "" if it has none.
-func (n *Node) configFileText() string {
-	if n.opts.ConfigPath == "" {
+// configFileText returns the text of the server's configuration file, or "" if it has none.
+func (s *Server) configFileText() string {
+	if s.opts.ConfigPath == "" {
 		return ""
 	}
-	return n.configText
+	return s.configText
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/wire/optional"
 )
 
-// This file connects a node's calls to its skew.Watcher.
+// This file connects a server's calls to its skew.Watcher.
 
 // watchedMethods are the query methods whose data are compared with the training examples to detect skew. Searches for
 // similar rows are left out, because their data may contain only some of the keys.
@@ -35,31 +35,31 @@ type skewWatcher struct {
 	watcher *skew.Watcher
 }
 
-// newSkewWatcher returns the watcher for the node's engine, or nil if the model records no columns.
-func (n *Node) newSkewWatcher() *skewWatcher {
-	getColumns := n.engine.Handlers()["get_columns"]
-	model, ok := skew.NewModel(n.config)
+// newSkewWatcher returns the watcher for the server's engine, or nil if the model records no columns.
+func (s *Server) newSkewWatcher() *skewWatcher {
+	getColumns := s.engine.Handlers()["get_columns"]
+	model, ok := skew.NewModel(s.config)
 	if getColumns == nil || !ok {
 		return nil
 	}
 
-	model.Config = func() *config.Value { return n.storedEngine.Declarations.Present().Value }
+	model.Config = func() *config.Value { return s.storedEngine.Declarations.Present().Value }
 	model.Columns = func() ([]byte, error) {
 		call := &engine.Call{Context: context.Background()}
-		call.Begin(&n.model, service.Analysis)
+		call.Begin(&s.model, service.Analysis)
 		defer call.Unlock()
 		err := getColumns(call)
 		return call.Out, err
 	}
-	if describer, ok := n.engine.(skew.Describer); ok {
+	if describer, ok := s.engine.(skew.Describer); ok {
 		model.Describe = func(e *skew.Examples) {
-			n.model.RLock()
-			defer n.model.RUnlock()
+			s.model.RLock()
+			defer s.model.RUnlock()
 			describer.Describe(e)
 		}
 	}
 
-	return &skewWatcher{model: model, watcher: skew.NewWatcher(model, n.log)}
+	return &skewWatcher{model: model, watcher: skew.NewWatcher(model, s.log)}
 }
 
 // wrapGetColumnsWithSkew is the layer for get_columns. If the caller asks for it, the layer adds to the result how

@@ -30,27 +30,27 @@ func BenchmarkGoalSkew(b *testing.B) {
 		return p
 	}
 
-	n, err := New(Options{Type: "classifier"}, classifier.New)
+	s, err := New(Options{Type: "classifier"}, classifier.New)
 	if err == nil {
-		err = n.Open(`{"edition": 3, "method": "adaptive"}`)
+		err = s.Open(`{"edition": 3, "method": "adaptive"}`)
 	}
 	if err != nil {
 		b.Fatal(err)
 	}
 	call := func(method string, params []byte, times int) {
 		for range times {
-			if _, err := n.server.Call(b.Context(), method, params); err != nil {
+			if _, err := s.rpcServer.Call(b.Context(), method, params); err != nil {
 				b.Fatal(err)
 			}
 		}
 	}
 	call("train", params(2000, true), 1)
 
-	handler := n.handlers["classify"]
+	handler := s.handlers["classify"]
 	unwatched := *handler
-	classify, _ := n.service.Method("classify")
-	watched := n.skew.recordQueries(classify, unwatched)
-	defer n.skew.start()()
+	classify, _ := s.service.Method("classify")
+	watched := s.skew.recordQueries(classify, unwatched)
+	defer s.skew.start()()
 
 	for _, rows := range []int{1, 100, 1000} {
 		queries := params(rows, false)

@@ -18,17 +18,17 @@ import (
 // stamps.
 
 const (
-	// stampReviewPeriod is how soon a running node notices that a clock was corrected.
+	// stampReviewPeriod is how soon a running server notices that a clock was corrected.
 	stampReviewPeriod = 2 * time.Second
-	// clockCheckTimeout is how long a check of the timestamps waits for the clocks of other nodes. Calls may be waiting
+	// clockCheckTimeout is how long a check of the timestamps waits for the clocks of other servers. Calls may be waiting
 	// for that check.
 	clockCheckTimeout = time.Second
 )
 
 // timestampCorrector returns the corrector of the timestamps of the engine's changes, or nil if the engine has none or
-// the node is standalone.
-func (n *Node) timestampCorrector() *stamps.Corrector {
-	if holder, ok := n.replica.Rejoin.Compare.(stamps.Holder); ok && n.cluster != nil {
+// the server is standalone.
+func (s *Server) timestampCorrector() *stamps.Corrector {
+	if holder, ok := s.replica.Rejoin.Compare.(stamps.Holder); ok && s.cluster != nil {
 		return holder.Stamps()
 	}
 	return nil
@@ -36,18 +36,18 @@ func (n *Node) timestampCorrector() *stamps.Corrector {
 
 // watchFutureTimestamps checks periodically for timestamps in the future. They must be found promptly: once the clock
 // has passed a wrong timestamp, it looks valid.
-func (n *Node) watchFutureTimestamps(ctx context.Context) (stop func()) {
+func (s *Server) watchFutureTimestamps(ctx context.Context) (stop func()) {
 	return wait.Go(ctx, func(ctx context.Context) {
 		for ctx.Err() == nil {
-			n.correctFutureTimestamps(ctx)
+			s.correctFutureTimestamps(ctx)
 			wait.Sleep(ctx, stampReviewPeriod)
 		}
 	})
 }
 
-// correctTimestampsBeforeCopy is the layer that corrects timestamps in the future before other nodes copy the data that
-// carry them. Otherwise, those nodes would mistake an old change for one that has just been made.
-func (n *Node) correctTimestampsBeforeCopy(m *service.Method, next rpc.Handler) rpc.Handler {
+// correctTimestampsBeforeCopy is the layer that corrects timestamps in the future before other servers copy the data that
+// carry them. Otherwise, those servers would mistake an old change for one that has just been made.
+func (s *Server) correctTimestampsBeforeCopy(m *service.Method, next rpc.Handler) rpc.Handler {
 	copies := func(*rpc.Request) bool { return true }
 	switch m.Name {
 	case "list_rows_here", "get_rows_here", "list_removed_here", "get_nodes_here":
@@ -58,7 +58,7 @@ func (n *Node) correctTimestampsBeforeCopy(m *service.Method, next rpc.Handler) 
 	}
 	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 		if copies(req) {
-			n.correctFutureTimestamps(ctx)
+			s.correctFutureTimestamps(ctx)
 		}
 		return next(ctx, req, out)
 	}
@@ -72,41 +72,41 @@ func isFullGraphLogRead(req *rpc.Request) bool {
 	return err == nil && log == 0
 }
 
-// correctFutureTimestamps corrects timestamps from the future if other nodes confirm this node's clock.
-func (n *Node) correctFutureTimestamps(ctx context.Context) {
-	corrector := n.timestampCorrector()
+// correctFutureTimestamps corrects timestamps from the future if other servers confirm this server's clock.
+func (s *Server) correctFutureTimestamps(ctx context.Context) {
+	corrector := s.timestampCorrector()
 	if corrector == nil || !corrector.MayBeAhead() {
 		return
 	}
 	rpc.GiveWay(ctx)
-	if n.stampCheckLock.LockContext(ctx) != nil {
+	if s.stampCheckLock.LockContext(ctx) != nil {
 		return
 	}
-	defer n.stampCheckLock.Unlock()
+	defer s.stampCheckLock.Unlock()
 
-	n.model.RLock()
+	s.model.RLock()
 	ahead := corrector.Ahead()
-	n.model.RUnlock()
-	if !ahead || !n.isClockConfirmedByPeers(ctx) {
+	s.model.RUnlock()
+	if !ahead || !s.isClockConfirmedByPeers(ctx) {
 		return
 	}
 
-	err := n.runHandlerAsInternalCall(ctx, func(c *engine.Call) error {
+	err := s.runHandlerAsInternalCall(ctx, func(c *engine.Call) error {
 		if by := corrector.Correct(c); by > 0 {
-			n.log.Warn(fmt.Sprintf("a clock was ahead by %v or more: the times of the changes that were made then are corrected", by.Round(time.Second)))
+			s.log.Warn(fmt.Sprintf("a clock was ahead by %v or more: the times of the changes that were made then are corrected", by.Round(time.Second)))
 		}
 		return nil
 	})
 	if err != nil {
-		n.log.Debug("cannot record the correction of times: " + err.Error())
+		s.log.Debug("cannot record the correction of times: " + err.Error())
 	}
 }
 
-// isClockConfirmedByPeers reports whether other nodes confirm that this node's clock is not behind.
-func (n *Node) isClockConfirmedByPeers(ctx context.Context) bool {
+// isClockConfirmedByPeers reports whether other servers confirm that this server's clock is not behind.
+func (s *Server) isClockConfirmedByPeers(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, clockCheckTimeout)
 	defer cancel()
-	c := n.cluster
+	c := s.cluster
 	nodes, err := coord.FetchNodes(ctx, c.coordinator, coord.NodesPath(c.Type, c.Name))
 	if err != nil {
 		return false
@@ -121,8 +121,8 @@ func (n *Node) isClockConfirmedByPeers(ctx context.Context) bool {
 	return c.peerClockReader().Confirmed(ctx, others, c.Name)
 }
 
-// peerClockReader returns the reader of other nodes' clocks. The reader does not use the connection for the engine's
-// calls, because the calls of one connection are executed in order. If two nodes were comparing their data with each
+// peerClockReader returns the reader of other servers' clocks. The reader does not use the connection for the engine's
+// calls, because the calls of one connection are executed in order. If two servers were comparing their data with each
 // other, each one's request for the clock would wait behind its own unfinished call.
 func (c *cluster) peerClockReader() clocks.Reader {
 	return clocks.Reader{Now: c.Now, Call: func(ctx context.Context, addr, method string, params []byte) ([]byte, error) {

@@ -20,20 +20,20 @@ func TestRestoring(t *testing.T) {
 }
 
 func restoring(t *testing.T) {
-	n, err := New(Options{Type: "stat", State: filepath.Join(t.TempDir(), "state")}, factories["stat"])
+	s, err := New(Options{Type: "stat", State: filepath.Join(t.TempDir(), "state")}, factories["stat"])
 	if err == nil {
-		err = errors.Join(n.buildEngine(configText, "test", false), n.setUpJournalMethodsAndMixer())
+		err = errors.Join(s.buildEngine(configText, "test", false), s.setUpJournalMethodsAndMixer())
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	n.life.Set(lifecycle.State{Phase: lifecycle.Restoring})
+	s.life.Set(lifecycle.State{Phase: lifecycle.Restoring})
 	call := func(method string) error {
-		_, err := n.server.Call(context.Background(), method, mpack.AppendRaw(mpack.AppendArrayHeader(nil, 1), ""))
+		_, err := s.rpcServer.Call(context.Background(), method, mpack.AppendRaw(mpack.AppendArrayHeader(nil, 1), ""))
 		return err
 	}
 	ratio := func() (value float64) {
-		n.durable.Metrics(func(m *metrics.Metric, v float64, _ ...string) { value = max(value, v) })
+		s.durable.Metrics(func(m *metrics.Metric, v float64, _ ...string) { value = max(value, v) })
 		return value
 	}
 	if err := call("clear"); err == nil || !strings.HasPrefix(err.Error(), service.Restoring) {
@@ -42,15 +42,15 @@ func restoring(t *testing.T) {
 	if err := call("get_status"); err != nil {
 		t.Error(err)
 	}
-	if n.checkReady() == nil || ratio() != 0 {
+	if s.checkReady() == nil || ratio() != 0 {
 		t.Errorf("ready before the model was restored, ratio %v", ratio())
 	}
-	if err := n.journal.Open(t.Context()); err != nil {
+	if err := s.journal.Open(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	defer n.journal.Close()
-	n.life.Set(lifecycle.State{Phase: lifecycle.Serving})
-	if err := call("clear"); err != nil || n.checkReady() != nil || ratio() < 1 {
-		t.Errorf("clear: %v, ready: %v, ratio %v", err, n.checkReady(), ratio())
+	defer s.journal.Close()
+	s.life.Set(lifecycle.State{Phase: lifecycle.Serving})
+	if err := call("clear"); err != nil || s.checkReady() != nil || ratio() < 1 {
+		t.Errorf("clear: %v, ready: %v, ratio %v", err, s.checkReady(), ratio())
 	}
 }

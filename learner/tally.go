@@ -11,7 +11,7 @@ import (
 // changeCounters counts the updates since the process started. Package versions uses the counts to find out whether the
 // model has changed.
 type changeCounters struct {
-	run string
+	incarnation string
 
 	// changes counts the calls that change the model. The other three count examples by how they are routed: single for
 	// those sent to one server, owned for those sent to the owners of a key, and shared for those sent to all servers.
@@ -22,7 +22,7 @@ type changeCounters struct {
 	ringCopies func() int
 }
 
-func newChangeCounters() *changeCounters { return &changeCounters{run: rand.Text()} }
+func newChangeCounters() *changeCounters { return &changeCounters{incarnation: rand.Text()} }
 
 // counterFor returns the function that counts a call of m and its examples. It returns nil if m only reads the model, or
 // replaces it.
@@ -48,33 +48,33 @@ func (t *changeCounters) counterFor(m *service.Method) func(examples int) {
 	}
 }
 
-// qualityFigures has the names of the metrics of engine.Evaluated that are recorded with a version.
-var qualityFigures = map[string]bool{"accuracy": true, "log_loss": true, "mae": true, "rmse": true, "mean_reward": true, "ndcg": true}
+// versionMetrics has the names of the metrics of engine.Evaluated that are recorded with a version.
+var versionMetrics = map[string]bool{"accuracy": true, "log_loss": true, "mae": true, "rmse": true, "mean_reward": true, "ndcg": true}
 
 // modelVersionMetadata returns the metadata that are archived with a version of the present model: its configuration,
 // its epoch, its counts of updates and its quality.
-func (n *Node) modelVersionMetadata() (r versions.Report, err error) {
-	if !n.hasEngineAndJournal() {
-		return r, n.checkReady()
+func (s *Server) modelVersionMetadata() (r versions.Report, err error) {
+	if !s.hasEngineAndJournal() {
+		return r, s.checkReady()
 	}
-	if err := n.journal.Ready(); err != nil {
+	if err := s.journal.Ready(); err != nil {
 		return r, err
 	}
-	t := n.tally
+	t := s.tally
 	r = versions.Report{
-		Run: t.run, Tally: versions.Tally{Changes: t.changes.Load(), Single: t.single.Load(), Owned: t.owned.Load(), Shared: t.shared.Load()},
-		Config: n.modelConfig(), Fresh: n.durable != nil && n.durable.Fresh(), Quality: map[string]float64{},
+		Incarnation: t.incarnation, Tally: versions.Tally{Changes: t.changes.Load(), Single: t.single.Load(), Owned: t.owned.Load(), Shared: t.shared.Load()},
+		Config: s.modelConfig(), Fresh: s.durable != nil && s.durable.Fresh(), Quality: map[string]float64{},
 	}
-	for _, f := range n.currentReport().quality {
-		if qualityFigures[f.Name] {
+	for _, f := range s.currentReport().quality {
+		if versionMetrics[f.Name] {
 			r.Quality[f.Name] = f.Value
 		}
 	}
-	n.model.RLock()
-	defer n.model.RUnlock()
-	if e := n.capabilities.Counter; e != nil {
+	s.model.RLock()
+	defer s.model.RUnlock()
+	if e := s.capabilities.Counter; e != nil {
 		r.Examples = new(e.Examples())
 	}
-	r.Epoch = n.version.Clears
+	r.Epoch = s.version.Epoch
 	return r, nil
 }

@@ -37,12 +37,12 @@ type trialHandlers struct {
 
 // trialLayer returns the layer that intercepts the calls with a trial.Request, which proxies add to compare a model
 // with its challenger.
-func (n *Node) trialLayer() layer {
-	if n.capabilities.Scorer == nil || n.cluster == nil {
+func (s *Server) trialLayer() layer {
+	if s.capabilities.Scorer == nil || s.cluster == nil {
 		return passThroughLayer
 	}
 	c := &trialHandlers{
-		engine: n.capabilities.Scorer, model: n.replica, configText: n.configText, pendingPredictions: n.capabilities.Waiting, consumers: n.consumers, now: n.opts.Now,
+		engine: s.capabilities.Scorer, model: s.replica, configText: s.configText, pendingPredictions: s.capabilities.Waiting, consumers: s.consumers, now: s.opts.Now,
 	}
 	return c.wrapTrialMethods
 }
@@ -104,7 +104,7 @@ func withArguments(req *rpc.Request, args ...[]byte) *rpc.Request {
 // newReport returns a trial.Report without scores, and the model's epoch.
 func (c *trialHandlers) newReport() (trial.Report, uint64) {
 	_, measure := c.engine.Measure()
-	epoch := c.model.Current().Clears
+	epoch := c.model.Current().Epoch
 	return trial.Report{Model: trial.ModelID(epoch, c.configText), Measure: measure}, epoch
 }
 

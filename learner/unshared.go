@@ -7,48 +7,48 @@ import (
 	"github.com/jubatus/jubatus-go/learner/disk/modelfile"
 )
 
-// This file connects a node of a cluster with the unshared.Persister of the data that only this node has.
+// This file connects a server of a cluster with the unshared.Persister of the data that only this server has.
 
-// newLocalOnlyDataPersister returns the component that persists the data which only this server has. The node must not
+// newLocalOnlyDataPersister returns the component that persists the data which only this server has. The server must not
 // have started yet.
-func (n *Node) newLocalOnlyDataPersister() *unshared.Persister {
-	o := &n.opts
-	path, _ := n.files.pathFor(unshared.SaveID) // the id is valid
+func (s *Server) newLocalOnlyDataPersister() *unshared.Persister {
+	o := &s.opts
+	path, _ := s.files.pathFor(unshared.SaveID) // the id is valid
 	return unshared.New(unshared.Server{
-		Member: n.cluster.member, Divided: n.service.Divided, Foreign: o.Foreign, Restore: n.cluster.restoreOnZooKeeper,
-		State: o.State, ModelPath: o.ModelPath, DataDir: o.DataDir, SavePath: path, Now: o.Now, Log: n.log,
+		Member: s.cluster.member, Divided: s.service.Divided, CompatibilityMode: o.CompatibilityMode, Restore: s.cluster.restoreOnZooKeeper,
+		State: o.State, ModelPath: o.ModelPath, DataDir: o.DataDir, SavePath: path, Now: o.Now, Log: s.log,
 		Model: unshared.Model{
-			Complete: func() bool { return n.journal.Ready() == nil },
-			Fresh:    func() bool { return n.durable.Fresh() },
-			Updated:  func() bool { return n.updates.Load() > 0 },
-			Loaded:   n.files.lastLoaded, Load: n.loadInitialModel, Save: n.saveAs, Close: n.flushAndCloseStateDir,
+			Complete: func() bool { return s.journal.Ready() == nil },
+			Fresh:    func() bool { return s.durable.Fresh() },
+			Updated:  func() bool { return s.updates.Load() > 0 },
+			Loaded:   s.files.lastLoaded, Load: s.loadInitialModel, Save: s.saveAs, Close: s.flushAndCloseStateDir,
 		},
 	})
 }
 
-// useStateDirFromAgent makes the directory that the node's agent has provided the node's state directory, if the node
-// uses ZooKeeper and the directory is writable. state is nil if the node has no agent. The function must be called
-// before the node starts.
-func (n *Node) useStateDirFromAgent(state *statedir.State) {
-	if state == nil || n.cluster == nil || !n.opts.Foreign {
+// useStateDirFromAgent makes the directory that the server's agent has provided the server's state directory, if the server
+// uses ZooKeeper and the directory is writable. state is nil if the server has no agent. The function must be called
+// before the server starts.
+func (s *Server) useStateDirFromAgent(state *statedir.State) {
+	if state == nil || s.cluster == nil || !s.opts.CompatibilityMode {
 		return
 	}
-	if n.unshared.UseAgentState(state) {
-		n.opts.State = state.Dir
-		n.cluster.member.BestEffort = true
+	if s.unshared.UseAgentState(state) {
+		s.opts.State = state.Dir
+		s.cluster.member.BestEffort = true
 	}
 }
 
-// loadInitialModel gives a starting node the model in the file at path.
-func (n *Node) loadInitialModel(path string) error {
+// loadInitialModel gives a starting server the model in the file at path.
+func (s *Server) loadInitialModel(path string) error {
 	f, err := modelfile.Read(path)
 	if err != nil {
 		return err
 	}
-	commit, err := n.prepareModelFromFile(f, path)
+	commit, err := s.prepareModelFromFile(f, path)
 	if err == nil {
 		// No lock is needed, because nothing else uses the model yet.
-		n.replica.Replace(commit, changes.Model{})
+		s.replica.Replace(commit, changes.ModelVersion{})
 	}
 	return err
 }

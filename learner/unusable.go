@@ -13,23 +13,23 @@ const maxDroppedNames = 100
 // dropNonFiniteModelValues removes NaNs and infinities from the model that was just loaded from path, and logs them.
 // The parameter found describes the first such number in the file. The caller must hold the model's lock, unless
 // nothing else uses the model yet.
-func (n *Node) dropNonFiniteModelValues(path string, found error) {
+func (s *Server) dropNonFiniteModelValues(path string, found error) {
 	var dropped []string
-	if e := n.capabilities.Dropper; e != nil {
+	if e := s.capabilities.Dropper; e != nil {
 		dropped = e.DropUnusable()
 	}
 	if more := len(dropped) - maxDroppedNames; more > 0 {
 		dropped = append(dropped[:maxDroppedNames], fmt.Sprintf("and %d more", more))
 	}
 	if len(dropped) > 0 {
-		n.log.Warn("values in " + path + " that are not finite or too large are left out: " + strings.Join(dropped, ", "))
+		s.log.Warn("values in " + path + " that are not finite or too large are left out: " + strings.Join(dropped, ", "))
 	}
-	switch rest := finite.Scan(n.opts.Type, n.engine.Pack(nil)); {
+	switch rest := finite.Scan(s.opts.Type, s.engine.Pack(nil)); {
 	case rest != nil:
-		n.log.Warn("numbers in " + path + " that are not finite cannot be left out, and may affect answers and MIX: " + rest.Error())
+		s.log.Warn("numbers in " + path + " that are not finite cannot be left out, and may affect answers and MIX: " + rest.Error())
 	// Linear algorithms skip non-finite weights while they load the model, so DropUnusable has found none. Report the
 	// first one in the file instead.
 	case len(dropped) == 0:
-		n.log.Warn("weights in " + path + " that are not finite are left out: " + found.Error())
+		s.log.Warn("weights in " + path + " that are not finite are left out: " + found.Error())
 	}
 }

@@ -11,12 +11,12 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/service"
 )
 
-// This file connects a node with the watchdog, which withdraws it from its cluster while it cannot work.
+// This file connects a server with the watchdog, which withdraws it from its cluster while it cannot work.
 
-// setUpWatchdog creates the watchdog, which withdraws the node from its cluster while it cannot work. Only nodes that
+// setUpWatchdog creates the watchdog, which withdraws the server from its cluster while it cannot work. Only servers that
 // support manifests have one.
-func (n *Node) setUpWatchdog() {
-	c := n.cluster
+func (s *Server) setUpWatchdog() {
+	c := s.cluster
 	if !c.member.Epochs {
 		return
 	}
@@ -28,41 +28,41 @@ func (n *Node) setUpWatchdog() {
 		}
 	}
 	c.watchdog = watchdog.New(watchdog.Server{
-		Member: c.member, Coordinator: c.coordinator, Returning: returning, Log: n.log,
-		Client: rpc.ClientOptions{Dial: c.Dial, TLS: c.Access.Certs.Client}, Contents: n.dataSummaryForWatchdog,
+		Member: c.member, Coordinator: c.coordinator, Rejoining: returning, Log: s.log,
+		Client: rpc.ClientOptions{Dial: c.Dial, TLS: c.Access.Certs.Client}, Contents: s.dataSummaryForWatchdog,
 	})
-	c.watchdog.Handle(n.server)
+	c.watchdog.Handle(s.rpcServer)
 }
 
-// dataSummaryForWatchdog returns the summary of the node's data that the watchdog publishes when it withdraws the node:
+// dataSummaryForWatchdog returns the summary of the server's data that the watchdog publishes when it withdraws the server:
 // the model's version, the acknowledged updates, and whether predictions wait for labels.
-func (n *Node) dataSummaryForWatchdog() (c watchdog.Contents) {
-	if store := n.capabilities.Waiting; store != nil {
+func (s *Server) dataSummaryForWatchdog() (c watchdog.Contents) {
+	if store := s.capabilities.Waiting; store != nil {
 		c.Predictions = store.Size() > 0
 	}
 
-	n.model.RLock()
-	defer n.model.RUnlock()
-	c.Model = n.version
-	if n.durable != nil {
-		c.Acknowledged = n.cluster.member.Writes.Acknowledged(n.durable.Updates())
+	s.model.RLock()
+	defer s.model.RUnlock()
+	c.Model = s.version
+	if s.durable != nil {
+		c.Acknowledged = s.cluster.member.Writes.Acknowledged(s.durable.Updates())
 	}
 	return c
 }
 
-// checkNotWithdrawn returns an error while the node has withdrawn from its cluster.
-func (n *Node) checkNotWithdrawn() error {
-	if n.cluster == nil {
+// checkNotWithdrawn returns an error while the server has withdrawn from its cluster.
+func (s *Server) checkNotWithdrawn() error {
+	if s.cluster == nil {
 		return nil
 	}
-	if cause := n.cluster.watchdog.Withdrawn(); cause != "" {
+	if cause := s.cluster.watchdog.Withdrawn(); cause != "" {
 		return lifecycle.Refusal(service.NotReady + ": it has withdrawn, because " + cause)
 	}
 	return nil
 }
 
-// checkNotFenced refuses the call req if the node has withdrawn, and its cluster has meanwhile replaced the model or
-// forgotten this node.
+// checkNotFenced refuses the call req if the server has withdrawn, and its cluster has meanwhile replaced the model or
+// forgotten this server.
 func (c *cluster) checkNotFenced(ctx context.Context, req *rpc.Request, kind lifecycle.Call) error {
 	withdrawn := c.watchdog.Withdrawn() != ""
 	if !withdrawn && !c.justRejoined.Load() {
@@ -80,7 +80,7 @@ func (c *cluster) checkNotFenced(ctx context.Context, req *rpc.Request, kind lif
 		return err
 	}
 
-	// Refuse the call if the node has shut down its part in the cluster. It can then no longer read the manifest, but
+	// Refuse the call if the server has shut down its part in the cluster. It can then no longer read the manifest, but
 	// may still get calls, because a hung disk can keep it from exiting.
 	if wait.Closed(c.stopped) {
 		return lifecycle.ErrLeaving

@@ -58,7 +58,7 @@ func (c *unmanagedCluster) prepare(port int) *running {
 		o.Listener, o.Port = nettest.Listen(c.t, port), port
 		o.Type = c.typ
 		o.DataDir = c.dataDir
-		o.Foreign = true
+		o.CompatibilityMode = true
 	})
 	if c.typ == "stat" {
 		r.factory = stat.New
@@ -207,16 +207,16 @@ func TestAgentStateOfAnotherConfiguration(t *testing.T) {
 	})
 }
 
-// Earlier servers with --state have left a floor, which no empty model reaches.
+// Earlier servers with --state have left a low-water mark, which no empty model reaches.
 func TestAgentStateIgnoresFloor(t *testing.T) {
 	simulateStat(t, func(t *testing.T, c *unmanagedCluster) {
-		path := coord.FloorPath("stat", "test")
-		floor := changes.Floor{Clears: 2, Changes: changes.Set{7: 1}}.Text()
-		_, created := c.tree.Create(t.Context(), path, floor, coord.Persistent)
+		path := coord.LowWaterMarkPath("stat", "test")
+		mark := changes.LowWaterMark{Epoch: 2, Changes: changes.VersionVector{7: 1}}.Text()
+		_, created := c.tree.Create(t.Context(), path, mark, coord.Persistent)
 
 		c.start(1, t.TempDir()).mix(t)
 		node, err := c.tree.Get(t.Context(), path)
-		if err = errors.Join(created, err); err != nil || string(node.Data) != string(floor) {
+		if err = errors.Join(created, err); err != nil || string(node.Data) != string(mark) {
 			t.Errorf("the floor is %s, %v", node.Data, err)
 		}
 	})

@@ -50,7 +50,7 @@ func setupManagedOn(t *testing.T, c coord.Coordinator) (*rpc.Client, []*server) 
 	}
 
 	m = m.Found(2).Locate(members)
-	_, failed := c.Create(t.Context(), coord.FloorPath("recommender", "c"), m.Text(), coord.Persistent)
+	_, failed := c.Create(t.Context(), coord.LowWaterMarkPath("recommender", "c"), m.Text(), coord.Persistent)
 	if err := errors.Join(err, failed); err != nil {
 		t.Fatal(err)
 	}

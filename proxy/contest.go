@@ -88,7 +88,7 @@ func (t *modelComparison) storeScores(ctx context.Context) {
 		t.mu.Unlock()
 		return
 	}
-	run, text := t.tally.Run, t.tally.Text()
+	run, text := t.tally.Incarnation, t.tally.Text()
 	t.tallyChanged = false
 	t.mu.Unlock()
 	ctx, cancel := context.WithTimeout(ctx, scoreStorePeriod)
@@ -143,7 +143,7 @@ func (s *modelComparisonSet) getOrStart(pair *wanted.Pair) *modelComparison {
 func (s *modelComparisonSet) startComparison(pair wanted.Pair) *modelComparison {
 	p := s.p
 	ctx, stop := context.WithCancel(p.ctx)
-	t := &modelComparison{p: p, name: pair.Name, stop: stop, tally: paired.Tally{Trial: pair.Trial, Run: rand.Text()}}
+	t := &modelComparison{p: p, name: pair.Name, stop: stop, tally: paired.Tally{Trial: pair.Trial, Incarnation: rand.Text()}}
 	maxBytes := int64(maxQueuedBytes)
 	if limit := p.opt.Limits.Memory.Stats().Limit; limit > 0 {
 		maxBytes = min(maxBytes, limit/8)

@@ -13,7 +13,7 @@ import (
 
 // newActivityOverview returns the component that serves the activity of the proxy and its clusters to "jubatus top" and
 // the web page.
-func (p *Proxy) newActivityOverview() *overview.Node {
+func (p *Proxy) newActivityOverview() *overview.Reporter {
 	o := overview.Options{
 		Settings: p.opt.Overview,
 		Kind:     activity.Proxy,
@@ -22,7 +22,7 @@ func (p *Proxy) newActivityOverview() *overview.Node {
 		Counted: func(method string) bool {
 			return method == "get_proxy_status" || slices.ContainsFunc(p.methods, func(m forwardedMethod) bool { return m.Name == method })
 		},
-		Figures: func(_ context.Context, f *activity.Figures) { f.Active = true },
+		Metrics: func(_ context.Context, f *activity.Metrics) { f.Active = true },
 	}
 	source := p.opt.View
 	if p.routes != nil {

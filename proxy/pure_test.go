@@ -362,9 +362,9 @@ func TestClassifyEnd(t *testing.T) {
 	remote := func(text string) error { return &rpc.RemoteError{Object: mpack.AppendRaw(nil, text)} }
 	reset := &rpc.SystemError{Errno: syscall.ECONNRESET}
 	for name, test := range map[string]struct {
-		err                    error
-		repeatable, replicated bool
-		want                   attemptOutcome
+		err                   error
+		retryable, replicated bool
+		want                  attemptOutcome
 	}{
 		"a result":                          {nil, false, false, succeeded},
 		"a later manifest":                  {remote(manifest.ErrOutdated.Error()), false, false, manifestOutdated},
@@ -376,7 +376,7 @@ func TestClassifyEnd(t *testing.T) {
 		"a timeout":                         {rpc.ErrTimeout, true, true, failedForGood},
 		"an error of the model":             {remote("unknown label"), true, true, failedForGood},
 	} {
-		if got := classifyAttempt(test.err, test.repeatable, test.replicated); got != test.want {
+		if got := classifyAttempt(test.err, test.retryable, test.replicated); got != test.want {
 			t.Errorf("%s: got %d, want %d", name, got, test.want)
 		}
 	}

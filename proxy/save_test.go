@@ -32,7 +32,7 @@ func TestSaveIsNumbered(t *testing.T) {
 				t.Fatal(err)
 			}
 			text := manifest.Manifest{Legacy: test.legacy}.Text()
-			if _, err := c.Create(t.Context(), coord.FloorPath("classifier", "c"), text, coord.Persistent); err != nil {
+			if _, err := c.Create(t.Context(), coord.LowWaterMarkPath("classifier", "c"), text, coord.Persistent); err != nil {
 				t.Fatal(err)
 			}
 

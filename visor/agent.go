@@ -41,7 +41,7 @@ type Agent struct {
 	crashes atomic.Uint64
 
 	// overview serves the activity of the agent and its servers to "jubatus top" and the web page.
-	overview  *overview.Node
+	overview  *overview.Reporter
 	createdAt time.Time
 
 	// resumedServersReady is set once the agent is connected, and the servers that it has adopted or started again have

@@ -16,7 +16,7 @@ const listTimeout = 300 * time.Millisecond
 
 // newActivityOverview returns the component that serves the activity of the agent and of all clusters to "jubatus top"
 // and the web page.
-func (a *Agent) newActivityOverview() *overview.Node {
+func (a *Agent) newActivityOverview() *overview.Reporter {
 	return overview.New(a.server, overview.Options{
 		Settings: a.Overview,
 		Kind:     activity.Agent,
@@ -38,7 +38,7 @@ func (a *Agent) newActivityOverview() *overview.Node {
 			}
 			return nil, a.checkConnected()
 		},
-		Figures: func(ctx context.Context, f *activity.Figures) {
+		Metrics: func(ctx context.Context, f *activity.Metrics) {
 			f.Active = a.checkConnected() == nil
 			f.Children = a.childSummaries(ctx)
 			if a.Wanted != nil {

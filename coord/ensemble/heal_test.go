@@ -340,7 +340,7 @@ func TestRestore(t *testing.T) {
 	m.createIDs(c)
 	config := coord.ConfigPath("graph", "x")
 	create(t, c, config, coord.Persistent)
-	floor := coord.FloorPath("graph", "x") // which no server may have reached after the restore
+	floor := coord.LowWaterMarkPath("graph", "x") // which no server may have reached after the restore
 	create(t, c, floor, coord.Persistent)
 	last := m.nextID(c)
 	file := filepath.Join(t.TempDir(), "backup")

@@ -209,12 +209,12 @@ func writeEditedDatabase(ctx context.Context, dir string, slot Slot, r Record, f
 // must contain before the server may start with that copy. A mark from a backup could require updates that only lost
 // servers had, so that no server could start.
 func clearModelLowWaterMarks(ctx context.Context, c *clientv3.Client) error {
-	keys, err := c.Get(ctx, coord.Actors+"/", clientv3.WithPrefix(), clientv3.WithKeysOnly())
+	keys, err := c.Get(ctx, coord.Models+"/", clientv3.WithPrefix(), clientv3.WithKeysOnly())
 	if err != nil {
 		return err
 	}
 	for _, key := range keys.Kvs {
-		if !coord.IsFloor(string(key.Key)) {
+		if !coord.IsLowWaterMark(string(key.Key)) {
 			continue
 		}
 		if _, err := c.Put(ctx, string(key.Key), ""); err != nil {

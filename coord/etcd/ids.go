@@ -32,7 +32,7 @@ func AdvanceIDs(ctx context.Context, c *clientv3.Client, now time.Time) error {
 	if _, err := c.Put(ctx, firstIDKey, strconv.FormatInt(ahead(version(0, first.Kvs), now), 10)); err != nil {
 		return fmt.Errorf("advance ids: %w", err)
 	}
-	marks, err := c.Get(ctx, directoryKey(coord.Actors)+"/", clientv3.WithPrefix())
+	marks, err := c.Get(ctx, directoryKey(coord.Models)+"/", clientv3.WithPrefix())
 	if err != nil {
 		return fmt.Errorf("advance ids: %w", err)
 	}

@@ -266,7 +266,7 @@ func TestReplayOfLessonsIsExact(t *testing.T) {
 				s.Checkpoint()
 				s.train(4, part)
 				s.learned(mixRows / 2)
-				live, replayed := s.Engines[0], s.Repeat(t, 0)
+				live, replayed := s.Engines[0], s.Replay(t, 0)
 				if !bytes.Equal(engine.AppendState(live.Pack(nil), live), engine.AppendState(replayed.Pack(nil), replayed)) {
 					t.Fatalf("%s, %d servers: the replay differs after %d calls", name, n, s.turn)
 				}

@@ -29,7 +29,7 @@ func TestReplayIsExact(t *testing.T) {
 				s.train(70, part[1:81])
 				s.train(1, part[81:])
 				label()
-				live, replayed := s.Engines[0], s.Repeat(t, 0)
+				live, replayed := s.Engines[0], s.Replay(t, 0)
 				if !bytes.Equal(engine.AppendState(live.Pack(nil), live), engine.AppendState(replayed.Pack(nil), replayed)) {
 					t.Fatalf("%s, %d servers: the replay differs after %d calls", typ, n, s.turn)
 				}

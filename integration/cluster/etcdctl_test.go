@@ -187,7 +187,7 @@ func TestEtcdctlOnOwnEtcd(t *testing.T) {
 		}
 	}
 	lock := coord.MasterLockPath("graph", g.Name)
-	for _, key := range []string{lock + "/wlock_0000000000", "/.jubatus/sequence" + lock, coord.FloorPath("graph", g.Name)} {
+	for _, key := range []string{lock + "/wlock_0000000000", "/.jubatus/sequence" + lock, coord.LowWaterMarkPath("graph", g.Name)} {
 		etcdctl("put", key, "garbage")
 		s.AwaitCheck(t, 1, "etcdctl del "+key)
 		etcdctl("del", key)

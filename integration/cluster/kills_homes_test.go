@@ -19,7 +19,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
-// However the processes of a cluster are killed, both home servers of a node, an edge or a row
+// However the processes of a cluster are killed, both owner servers of a node, an edge or a row
 // have what the last answered call has stored, and nothing that was removed.
 func TestTortureHomes(t *testing.T) {
 	need.System(t)
@@ -39,7 +39,7 @@ func TestTortureHomes(t *testing.T) {
 	}
 }
 
-// storingEngine is a type of server that stores values under keys, on the homes of each key.
+// storingEngine is a type of server that stores values under keys, on the owners of each key.
 type storingEngine struct {
 	name, typ, config string
 	// change makes a random call. No other call has stored the number n.

@@ -24,7 +24,7 @@ const (
 	stateDir   = "state"
 )
 
-func newNode(t testing.TB, o learner.Options) *learner.Node {
+func newNode(t testing.TB, o learner.Options) *learner.Server {
 	t.Helper()
 	factory, ok := engines.Lookup(o.Type)
 	if !ok {
@@ -41,7 +41,7 @@ func openModel(t testing.TB, engine, path string) caller {
 	t.Helper()
 	n := newNode(t, learner.Options{Type: engine, ModelPath: path})
 	check(t, n.Open(""))
-	return n.Server()
+	return n.RPCServer()
 }
 
 func TestModelFiles(t *testing.T) {

@@ -37,13 +37,13 @@ func openExtreme(t *testing.T, engine, dir, number string, byLoad bool) {
 		writeFile(t, readFile(t, path), o.DataDir, "127.0.0.1_6500_"+engine+"_old.jubatus")
 		n := newNode(t, o)
 		check(t, n.Open(file.System.Config))
-		c = n.Server()
+		c = n.RPCServer()
 		call[bool](t, c, "load", "", "old")
 	} else {
 		o.ModelPath = path
 		n := newNode(t, o)
 		check(t, n.Open(""))
-		c = n.Server()
+		c = n.RPCServer()
 	}
 	warning := strings.ReplaceAll(log.String(), dir, "")
 

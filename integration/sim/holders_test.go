@@ -280,7 +280,7 @@ func TestCopiesDoNotGrow(t *testing.T) {
 			sizes = append(sizes, s.sizeOfCopies(s.machines[1].folder))
 		}
 
-		// A copy stays for two checkpoints and a raise of the floor, and until the next checkpoint.
+		// A copy stays for two checkpoints and a raise of the low-water mark, and until the next checkpoint.
 		const most = 20 * 1200
 		if last := sizes[len(sizes)-1]; sizes[0] < 1000 || last > most {
 			t.Errorf("the copies have %d bytes after the first update, and %d after the last", sizes[0], last)

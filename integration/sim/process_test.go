@@ -153,7 +153,7 @@ func (d distant) Replace(ctx context.Context, path string, data []byte, version 
 // watchLatency returns the longest delay of a notification.
 func watchLatency(path string) time.Duration {
 	switch {
-	case coord.IsFloor(path):
+	case coord.IsLowWaterMark(path):
 		return 200 * time.Millisecond
 	case strings.HasSuffix(path, "/cht"): // longer than a server takes to return
 		return 2 * time.Second

@@ -209,7 +209,7 @@ func (s *schedule) snapshotService() {
 		switch {
 		case coord.IsIDGenerator(path):
 			n.Version += time.Since(s.began).Microseconds()
-		case coord.IsFloor(path) && empty:
+		case coord.IsLowWaterMark(path) && empty:
 			n.Data = nil
 		}
 	})

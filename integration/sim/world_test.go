@@ -210,7 +210,7 @@ func (w *world) start(m *machine, in *coordtest.Fake, change ...func(*learner.Op
 		Type: w.engine.typ, Program: "server", Addr: "127.0.0.1", Port: m.port, Threads: 2, Name: name, DataDir: m.folder, MaxModel: w.engine.maxModel,
 		State: filepath.Join(m.folder, "servers", fmt.Sprint("127.0.0.1_", m.port)), DefaultState: true, CheckpointPeriod: w.checkpointPeriod,
 		Coordinator: fmt.Sprintf("%p", in), Connect: s.connect, Listener: listener{l, s.process}, Dial: s.dial, DrainTimeout: 13 * time.Second,
-		Settings: mix.Settings{Mixer: mix.LinearMixer, Prompt: true, InterconnectTimeout: 10, FloorPeriod: 2 * time.Second},
+		Settings: mix.Settings{Mixer: mix.LinearMixer, Prompt: true, InterconnectTimeout: 10, LowWaterMarkPeriod: 2 * time.Second},
 		Machine:  m.host,
 		Sync:     durable.Always,
 		Log:      w.logger(fmt.Sprint(m.port), &w.log, &s.log),

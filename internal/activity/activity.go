@@ -34,7 +34,7 @@ type Process struct {
 type Report struct {
 	Until   float64 `json:"until"` // the report is complete up to this time by the clock of the process
 	Started float64 `json:"started"`
-	Figures
+	Metrics
 	Samples []Sample `json:"samples"`
 	Rounds  []Round  `json:"rounds"`
 	Log     []Line   `json:"log"`
@@ -48,9 +48,9 @@ type Loss struct {
 	At   float64 `json:"at"`
 }
 
-// Figures are the state of a process. Those about calls and the processor cover
+// Metrics are the state of a process. Those about calls and the processor cover
 // the last ten seconds.
-type Figures struct {
+type Metrics struct {
 	Active   bool    `json:"active"` // calls can be sent to it
 	Calls    float64 `json:"calls"`  // per second
 	P50      float64 `json:"p50"`    // answer time that half of the calls do not exceed

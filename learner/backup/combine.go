@@ -143,7 +143,7 @@ func (e *unpacked) findsStrays() bool {
 		return false
 	}
 	switch e.Engine.(type) {
-	case engine.Returner, engine.Collector:
+	case engine.Rejoiner, engine.Collector:
 		return true
 	}
 	return false

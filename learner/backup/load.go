@@ -93,7 +93,7 @@ func (s *Servers) AdvanceIDs(ctx context.Context, a *Archive, c Cluster, advance
 
 // Staged is a load that the servers of a cluster have prepared. The zero value is none.
 type Staged struct {
-	as      changes.Model
+	as      changes.ModelVersion
 	servers manifest.Servers
 	layout  manifest.Layout
 }
@@ -105,7 +105,7 @@ func (p Staged) fits(now state, layout manifest.Layout) bool {
 
 // stager is a client that can stage models.
 type stager interface {
-	Stage(ctx context.Context, addr string, as changes.Model, file io.Reader, size int64) error
+	Stage(ctx context.Context, addr string, as changes.ModelVersion, file io.Reader, size int64) error
 }
 
 // Stage gives each server its part of the model in a backup, while the present one answers. It stages nothing if the
@@ -246,7 +246,7 @@ func (s *Servers) replace(ctx context.Context, c Cluster, models []model, saved 
 }
 
 // loadPart makes the server at a place load what belongs there, and returns the version of its model.
-func (s *Servers) loadPart(ctx context.Context, c Cluster, models []model, p place, as changes.Model, staged bool) (changes.Model, error) {
+func (s *Servers) loadPart(ctx context.Context, c Cluster, models []model, p place, as changes.ModelVersion, staged bool) (changes.ModelVersion, error) {
 	addr := p.self.Identity.Addr()
 	if staged {
 		if loaded, err := s.client.Load(ctx, addr, as, strings.NewReader(""), 0); err == nil { // it may have restarted

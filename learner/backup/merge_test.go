@@ -52,11 +52,11 @@ func newTrio(t *testing.T, example string) *trio {
 		}
 	}
 	ring := coord.NewRing(points)
-	x.Homes = func(key string) (homes []int) {
+	x.RingOrder = func(key string) (owners []int) {
 		for _, id := range ring.Successors(nil, []byte(key), 3) {
-			homes = append(homes, slices.Index(x.servers, id))
+			owners = append(owners, slices.Index(x.servers, id))
 		}
-		return homes
+		return owners
 	}
 	return x
 }
@@ -73,7 +73,7 @@ func (x *trio) learn(n int) {
 		case call.Method.Routing == service.Broadcast:
 			nodes = []int{0, 1, 2}
 		case call.Method.Routing == service.Hashed:
-			nodes = x.Homes(call.Key())[:call.Method.Copies]
+			nodes = x.RingOrder(call.Key())[:call.Method.Copies]
 		}
 		for _, i := range nodes {
 			x.Caller(i)(call.Method.Name, call.Args()) //nolint:errcheck // some calls fail, such as those for unknown ids

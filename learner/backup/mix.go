@@ -85,7 +85,7 @@ func (p Part) open() (*unpacked, error) {
 	if err != nil {
 		return nil, err
 	}
-	env := engine.Env{ID: p.name, Cluster: true, Foreign: true, Peers: engine.Alone{}}
+	env := engine.Env{ID: p.name, Cluster: true, CompatibilityMode: true, Peers: engine.Alone{}}
 	if p.identified() {
 		env.ID = p.server.String()
 	}

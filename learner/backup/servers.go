@@ -45,7 +45,7 @@ type client interface {
 	Mix(ctx context.Context, addr string) error
 	Missed(ctx context.Context, addr string) ([]string, error)
 	Model(ctx context.Context, addr string) ([]byte, error)
-	Load(ctx context.Context, addr string, as changes.Model, file io.Reader, size int64) (changes.Model, error)
+	Load(ctx context.Context, addr string, as changes.ModelVersion, file io.Reader, size int64) (changes.ModelVersion, error)
 	Close()
 }
 

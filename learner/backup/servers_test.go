@@ -164,7 +164,7 @@ func (x *site) Model(_ context.Context, addr string) ([]byte, error) {
 	return e.Pack(nil), nil
 }
 
-func (x *site) Load(_ context.Context, addr string, as changes.Model, _ io.Reader, _ int64) (changes.Model, error) {
+func (x *site) Load(_ context.Context, addr string, as changes.ModelVersion, _ io.Reader, _ int64) (changes.ModelVersion, error) {
 	x.transfer("load " + addr)
 	x.change(func(m manifest.Manifest, registered manifest.Servers) manifest.Manifest {
 		if m.Epoch.Marker == as.Name {

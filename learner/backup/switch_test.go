@@ -25,7 +25,7 @@ var errInjected = errors.New("an injected failure")
 // The verb for the load of a staged model is "switch".
 type script struct {
 	*site
-	staged changes.Model
+	staged changes.ModelVersion
 	made   []string                // the calls, without pings
 	next   map[string]func() error // gives the result of the next call with a name
 }
@@ -80,12 +80,12 @@ func (s *script) Model(ctx context.Context, addr string) ([]byte, error) {
 	return s.site.Model(ctx, addr)
 }
 
-func (s *script) Stage(_ context.Context, addr string, as changes.Model, _ io.Reader, _ int64) error {
+func (s *script) Stage(_ context.Context, addr string, as changes.ModelVersion, _ io.Reader, _ int64) error {
 	s.staged = as
 	return s.call("stage", addr)
 }
 
-func (s *script) Load(ctx context.Context, addr string, as changes.Model, file io.Reader, size int64) (changes.Model, error) {
+func (s *script) Load(ctx context.Context, addr string, as changes.ModelVersion, file io.Reader, size int64) (changes.ModelVersion, error) {
 	verb := "load"
 	if size == 0 {
 		verb = "switch"

@@ -74,7 +74,7 @@ func Open(c Config) (*client.Client, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open %s: %w", c.Type, err)
 	}
-	m.server = n.Server()
+	m.server = n.RPCServer()
 	return client.New(m), nil
 }
 

@@ -88,7 +88,7 @@ func (c *Call) Lock() { c.model.Lock(); c.lockHeld = lockedExclusive }
 // RLock locks the model for reading.
 func (c *Call) RLock() { c.model.RLock(); c.lockHeld = lockedShared }
 
-// Unlock releases the model's lock if the call holds it. The node calls Unlock after every handler, even if the handler
+// Unlock releases the model's lock if the call holds it. The server calls Unlock after every handler, even if the handler
 // has failed or panicked.
 func (c *Call) Unlock() {
 	switch c.lockHeld {

@@ -1,15 +1,15 @@
-// Package engine defines the interface between a learner node and its engine:
+// Package engine defines the interface between a learner server and its engine:
 // how calls reach the engine, and how its model is saved, loaded and mixed. An
 // engine has no access to the network, the coordination service or the clock
 // except through its [Env].
 //
 // A [Factory] builds an [Engine], which has a [Handler] for each of its methods. A
 // [Call] carries the arguments, the result and the model lock of one call. A [Mixable]
-// is a part of the model that nodes share by MIX.
+// is a part of the model that servers share by MIX.
 //
 // # Deterministic replay
 //
-// The hardest part is that a node journals calls, not their effects, and recovers by
+// The hardest part is that a server journals calls, not their effects, and recovers by
 // replaying them. A [Recorder] receives each [Change] while the model is still locked, so
 // the journal has the order in which the changes were made. A replay only gives the same
 // model if handlers are deterministic. They must get new ids, the time and similar values

@@ -12,19 +12,19 @@ import (
 // of package config.
 type Factory func(cfg *config.Value, env Env) (Engine, error)
 
-// Env describes the node to its engine.
+// Env describes the server to its engine.
 type Env struct {
-	// ID identifies this node, in the form ip_port. Rows that are shared with other nodes use it to name their owner.
+	// ID identifies this server, in the form ip_port. Rows that are shared with other servers use it to name their owner.
 	ID string
 
-	// Cluster is set if the model will be mixed with those of other nodes.
+	// Cluster is set if the model will be mixed with those of other servers.
 	Cluster bool
 
-	// Foreign is set if some nodes of the cluster may run the original C++ Jubatus. The engine must then keep its
+	// CompatibilityMode is set if some servers of the cluster may run the original C++ Jubatus. The engine must then keep its
 	// counts, such as the document frequencies of features, in the same way as the original.
-	Foreign bool
+	CompatibilityMode bool
 
-	// Peers gives access to the other nodes. It is nil outside a cluster.
+	// Peers gives access to the other servers. It is nil outside a cluster.
 	Peers Peers
 	Now   func() time.Time
 	Log   *slog.Logger
@@ -39,13 +39,13 @@ type Env struct {
 	// given time, or 0.
 	VersionBefore func(time.Time) uint64
 
-	// Clears returns how often the cluster's model was cleared or replaced. The function may be nil. Its caller must
+	// Epoch returns how often the cluster's model was cleared or replaced. The function may be nil. Its caller must
 	// hold the model's lock, at least for reading.
-	Clears func() uint64
+	Epoch func() uint64
 
-	// Combine is set for an engine that answers no calls, but builds this node's model from the models that the nodes
+	// Combine is set for an engine that answers no calls, but builds this server's model from the models that the servers
 	// of another cluster have saved. Unpack is then called with each of these models. From each, the engine adds the
-	// data that belong to this node, and takes over the part that all nodes share in place of its own.
+	// data that belong to this server, and takes over the part that all servers share in place of its own.
 	Combine bool
 
 	// RemoteConfig is set if the configuration comes from another host. The configuration may then only name files that
@@ -54,8 +54,8 @@ type Env struct {
 	RemoteConfig bool
 }
 
-// Owns reports whether this node stores the data of key, given that the cluster stores each key on as many nodes as the
-// parameter copies says. A standalone node stores all keys.
+// Owns reports whether this server stores the data of key, given that the cluster stores each key on as many servers as the
+// parameter copies says. A standalone server stores all keys.
 func (e *Env) Owns(key []byte, copies int) bool { return e.Peers == nil || e.Peers.Owns(key, copies) }
 
 // Engine is a model with the methods that clients call on it. Unless stated
@@ -85,34 +85,34 @@ type Engine interface {
 type Source int
 
 const (
-	// FromFile is a model saved by this or another node. Unpack takes over
+	// FromFile is a model saved by this or another server. Unpack takes over
 	// everything in it.
 	FromFile Source = iota
-	// FromPeer is a model that a running peer has sent to a node that joins.
+	// FromPeer is a model that a running peer has sent to a server that joins.
 	// Unpack drops what the peer has not mixed yet, because the peer will share
 	// that itself.
 	FromPeer
 )
 
-// Keeper marks an Engine that, when it loads a peer's model, takes only the part that all nodes share, and keeps this
-// node's own data. The node therefore need not replay its own changes after loading a peer's model.
+// Keeper marks an Engine that, when it loads a peer's model, takes only the part that all servers share, and keeps this
+// server's own data. The server therefore need not replay its own changes after loading a peer's model.
 type Keeper interface {
 	KeepsOwn()
 }
 
-// Deputy is a Keeper that can learn the updates of an absent node in its name. When that node returns with its own
+// Deputy is a Keeper that can learn the updates of an absent server in its name. When that server returns with its own
 // data, they replace what the deputy has shared.
 type Deputy interface {
-	// LearnFor attributes the following updates to the server with an id, or to this node again if that is empty. The
+	// LearnFor attributes the following updates to the server with an id, or to this server again if that is empty. The
 	// caller holds the exclusive lock.
 	LearnFor(server string)
 }
 
-// Mixable is a part of a model that nodes share by linear MIX, in which one node collects the diffs of all nodes,
-// merges them with a Fold, and sends the result to all. The mixer never calls Diff and Put of a node's mixables
+// Mixable is a part of a model that servers share by linear MIX, in which one server collects the diffs of all servers,
+// merges them with a Fold, and sends the result to all. The mixer never calls Diff and Put of a server's mixables
 // concurrently.
 type Mixable interface {
-	// Diff appends to b what this node has learned since the last MIX, and marks that as sent. The caller only holds
+	// Diff appends to b what this server has learned since the last MIX, and marks that as sent. The caller only holds
 	// the shared lock, so Diff must not change anything that handlers read.
 	Diff(b []byte) []byte
 
@@ -120,7 +120,7 @@ type Mixable interface {
 	// model and needs no lock.
 	NewFold() Fold
 
-	// Put applies a folded diff, the merged diffs of all nodes (exclusive lock). It drops the local changes that Diff
+	// Put applies a folded diff, the merged diffs of all servers (exclusive lock). It drops the local changes that Diff
 	// has marked as sent, and keeps those learned since then for the next MIX. If the versions of the diff and the
 	// model differ, Put changes nothing and returns false.
 	Put(r *mpack.Reader) (ok bool, err error)
@@ -141,7 +141,7 @@ type Requeuer interface {
 // Supplemented is a Mixable whose diffs have a supplement: an object that travels apart from them, where a release that
 // lacks it ignores it. Its Fold is a SupplementedFold.
 //
-// A result has a supplement only if all diffs had one. So the nodes can rely on all of them getting it, and can change
+// A result has a supplement only if all diffs had one. So the servers can rely on all of them getting it, and can change
 // how they apply a result without differing during an upgrade, or in the replay of an earlier journal.
 type Supplemented interface {
 	// AppendSupplement appends the supplement of the diff that Diff has just appended.
@@ -167,18 +167,18 @@ type Compact interface {
 	AppendCompact(b []byte) []byte
 }
 
-// Fold accumulates the diffs of the nodes of one MIX.
+// Fold accumulates the diffs of the servers of one MIX.
 type Fold interface {
-	// Add folds in the next node's diff, in the order of the nodes. The diff is
+	// Add folds in the next server's diff, in the order of the servers. The diff is
 	// only valid during the call.
 	Add(diff *mpack.Reader) error
 	// Append appends the accumulated diff.
 	Append(b []byte) []byte
 }
 
-// Pusher is a Mixable that also works with push mixers, which exchange diffs between pairs of nodes.
+// Pusher is a Mixable that also works with push mixers, which exchange diffs between pairs of servers.
 type Pusher interface {
-	// PullArgument appends a description of what this node has received so far
+	// PullArgument appends a description of what this server has received so far
 	// (shared lock).
 	PullArgument(b []byte) []byte
 	// Pull appends to b what a peer lacks, given argument, the result of that peer's PullArgument (shared lock).

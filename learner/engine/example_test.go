@@ -31,12 +31,12 @@ func (m *mean) Unpack(r *mpack.Reader, _ engine.Source) (commit func(), err erro
 
 func (m *mean) Status(set func(key, value string)) { set("count", fmt.Sprint(m.count)) }
 
-// Mixables returns nothing, so nodes do not share what they learn.
+// Mixables returns nothing, so servers do not share what they learn.
 func (m *mean) Mixables() []engine.Mixable { return nil }
 
 var _ engine.Engine = (*mean)(nil)
 
-// An engine is a model with a few functions. The node around it decodes calls,
+// An engine is a model with a few functions. The server around it decodes calls,
 // locks the model, and saves and loads it.
 func Example() {
 	var model sync.RWMutex

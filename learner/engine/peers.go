@@ -5,7 +5,7 @@ import (
 	"errors"
 )
 
-// Peers gives engines access to the other nodes of a cluster, so that they can store each piece of data on the nodes to
+// Peers gives engines access to the other servers of a cluster, so that they can store each piece of data on the servers to
 // which the hash ring assigns its key. The methods may wait for the network and must be called without the model lock,
 // except for Owns and Generation, which never wait. The text of the errors that they return may be passed on to
 // clients.
@@ -14,11 +14,11 @@ type Peers interface {
 	// engine has from before the call, as in a loaded model. The new id is at least that.
 	NextID(ctx context.Context, floor uint64) (uint64, error)
 
-	// Owners returns the first n distinct nodes for a key, or all if there are
+	// Owners returns the first n distinct servers for a key, or all if there are
 	// fewer, in ring order. It is an error if the ring is empty.
 	Owners(ctx context.Context, key []byte, n int) ([]Peer, error)
 
-	// Owns reports whether this node is among the n owners of a key, according
+	// Owns reports whether this server is among the n owners of a key, according
 	// to the last known ring. It never waits.
 	Owns(key []byte, n int) bool
 
@@ -26,34 +26,34 @@ type Peers interface {
 	// ring is known.
 	Generation() uint64
 
-	// Call calls a method on another node and returns the result. It sends the cluster's name as the first argument,
+	// Call calls a method on another server and returns the result. It sends the cluster's name as the first argument,
 	// followed by args.
 	Call(ctx context.Context, to Peer, method string, args ...[]byte) ([]byte, error)
 }
 
-// Peer is a node of the cluster.
+// Peer is a server of the cluster.
 type Peer struct {
-	// ID identifies the node, in the form ip_port. Rows use it to name their owners.
+	// ID identifies the server, in the form ip_port. Rows use it to name their owners.
 	ID string
 
 	// Addr is its ip:port, as used in messages.
 	Addr string
 
-	// Self is set if it is this node.
+	// Self is set if it is this server.
 	Self bool
 }
 
-// Alone implements Peers for an engine that works on a cluster node's model without being connected to the cluster, for
-// example to replay that node's changes. It has no other nodes and no ring.
+// Alone implements Peers for an engine that works on a cluster server's model without being connected to the cluster, for
+// example to replay that server's changes. It has no other servers and no ring.
 type Alone struct{}
 
-var errNoOtherNodes = errors.New("there are no other nodes")
+var errNoOtherServers = errors.New("there are no other nodes")
 
 // NextID implements Peers.
-func (Alone) NextID(context.Context, uint64) (uint64, error) { return 0, errNoOtherNodes }
+func (Alone) NextID(context.Context, uint64) (uint64, error) { return 0, errNoOtherServers }
 
 // Owners implements Peers.
-func (Alone) Owners(context.Context, []byte, int) ([]Peer, error) { return nil, errNoOtherNodes }
+func (Alone) Owners(context.Context, []byte, int) ([]Peer, error) { return nil, errNoOtherServers }
 
 // Owns implements Peers.
 func (Alone) Owns([]byte, int) bool { return false }
@@ -63,5 +63,5 @@ func (Alone) Generation() uint64 { return 0 }
 
 // Call implements Peers.
 func (Alone) Call(context.Context, Peer, string, ...[]byte) ([]byte, error) {
-	return nil, errNoOtherNodes
+	return nil, errNoOtherServers
 }

@@ -81,21 +81,21 @@ func (c *Call) Recorded() {
 	}
 }
 
-// Repeat prepares c to replay change: it sets the arguments, and the values that Number, Time and Bytes return.
-func (c *Call) Repeat(change Change) {
+// Replay prepares c to replay change: it sets the arguments, and the values that Number, Time and Bytes return.
+func (c *Call) Replay(change Change) {
 	c.N, c.Args = change.N, mpack.NewReader(change.Args)
 	outside := mpack.NewReader(change.Outside)
 	c.record.replayedValues = &outside
 }
 
-// Repeated reports whether c replays a recorded change. The handler must then make the same change to this node's model
-// as the original call, without calling other nodes. It must also skip the validation that it applies to new input
+// Replaying reports whether c replays a recorded change. The handler must then make the same change to this server's model
+// as the original call, without calling other servers. It must also skip the validation that it applies to new input
 // before locking the model, because the software version that recorded the change has already accepted the input.
-func (c *Call) Repeated() bool { return c.record.replayedValues != nil }
+func (c *Call) Replaying() bool { return c.record.replayedValues != nil }
 
 // Instead makes the next change be recorded as a call of method with args, in place of the actual call. That substitute
-// must change this node's model in the same way as the actual call. Handlers that also call other nodes use Instead, so
-// that replaying the change does not call those nodes again. Any values that Number, Time and Bytes have returned so
+// must change this server's model in the same way as the actual call. Handlers that also call other servers use Instead, so
+// that replaying the change does not call those servers again. Any values that Number, Time and Bytes have returned so
 // far are dropped from the record.
 func (c *Call) Instead(method string, args ...[]byte) {
 	r := &c.record

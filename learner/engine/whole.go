@@ -2,12 +2,12 @@ package engine
 
 import "github.com/jubatus/jubatus-go/rpc/mpack"
 
-// Whole is a Mixable for a value that every node sends in full at every MIX,
+// Whole is a Mixable for a value that every server sends in full at every MIX,
 // not only what has changed. It therefore needs no Requeue.
 type Whole[T any] struct {
-	Get    func() T                     // returns this node's value
-	Set    func(all T)                  // receives the merged value of all nodes
-	Add    func(sum, next T) T          // merges the value of the next node
+	Get    func() T                     // returns this server's value
+	Set    func(all T)                  // receives the merged value of all servers
+	Add    func(sum, next T) T          // merges the value of the next server
 	Append func(b []byte, v T) []byte   // encodes a value
 	Read   func(d *mpack.Decoder) (v T) // decodes a value
 }

@@ -1,5 +1,5 @@
 // Package engines lists all engines, for programs that start any of them. The
-// nodes of package learner do not depend on it.
+// servers of package learner do not depend on it.
 package engines
 
 import (

@@ -31,7 +31,7 @@ func TestEpochsBeginWithEqualVersions(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			servers[i] = replica.New(e, new(sync.RWMutex), new(changes.Model))
+			servers[i] = replica.New(e, new(sync.RWMutex), new(changes.ModelVersion))
 		}
 		share := func(from, to *replica.Replica) {
 			for i, m := range to.Engine.Mixables() {

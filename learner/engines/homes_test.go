@@ -19,7 +19,7 @@ import (
 
 const numberRules = `"converter": {"num_rules": [{"key": "*", "type": "num"}]}`
 
-// Whichever nodes are away while rows change, both homes of each row have its latest values when
+// Whichever servers are away while rows change, both owners of each row have its latest values when
 // all have returned. Their recorded changes lead to the same.
 func TestHomes(t *testing.T) {
 	t.Parallel()
@@ -28,17 +28,17 @@ func TestHomes(t *testing.T) {
 		"anomaly": `{"method": "lof", "parameter": {"nearest_neighbor_num": 2, "reverse_nearest_neighbor_num": 3,
 			"method": "inverted_index_euclid", "parameter": {}}, ` + numberRules + `}`,
 	} {
-		t.Run(typ, rapid.MakeCheck(func(r *rapid.T) { testHomes(t, r, typ, config) }))
+		t.Run(typ, rapid.MakeCheck(func(r *rapid.T) { testOwners(t, r, typ, config) }))
 	}
 }
 
-func testHomes(t *testing.T, r *rapid.T, typ, config string) {
+func testOwners(t *testing.T, r *rapid.T, typ, config string) {
 	c, away := clusterOf(t, typ, config), map[int]bool{}
-	ring := c.Homes
-	c.Homes = func(key string) []int { return slices.DeleteFunc(ring(key), func(i int) bool { return away[i] }) }
+	ring := c.RingOrder
+	c.RingOrder = func(key string) []int { return slices.DeleteFunc(ring(key), func(i int) bool { return away[i] }) }
 	back := func(i int) {
 		delete(away, i)
-		if err := c.Return(i); err != nil {
+		if err := c.Rejoin(i); err != nil {
 			r.Fatal(err)
 		}
 	}
@@ -64,7 +64,7 @@ func testHomes(t *testing.T, r *rapid.T, typ, config string) {
 			if method != "clear_row" {
 				want[id][name+"@num"] = n
 			}
-			for _, i := range c.Homes(id)[:min(2, 3-len(away))] {
+			for _, i := range c.RingOrder(id)[:min(2, 3-len(away))] {
 				c.Passed.Add(int64(time.Millisecond))
 				if _, err := c.Caller(i)(method, rowArgs(id, name, n)); err != nil {
 					r.Fatal(err)
@@ -76,9 +76,9 @@ func testHomes(t *testing.T, r *rapid.T, typ, config string) {
 		back(i % 3)
 	}
 	for i, e := range c.Engines {
-		for _, e := range []engine.Engine{e, c.Repeat(t, i)} {
+		for _, e := range []engine.Engine{e, c.Replay(t, i)} {
 			for id, values := range want {
-				if got := originals(r, e, id); slices.Contains(c.Homes(id)[:2], i) && !maps.Equal(got, values) {
+				if got := originals(r, e, id); slices.Contains(c.RingOrder(id)[:2], i) && !maps.Equal(got, values) {
 					r.Fatalf("row %s on node %d has %v, want %v", id, i, got, values)
 				}
 			}
@@ -109,7 +109,7 @@ func originals(t *rapid.T, e engine.Engine, id string) map[string]float64 {
 	return values
 }
 
-// Whatever another node sends as a row, the model can still be compared and restored.
+// Whatever another server sends as a row, the model can still be compared and restored.
 func FuzzPutRows(f *testing.F) {
 	for _, removed := range []int64{0, 5, 1 << 62} {
 		f.Add(goldentest.Append(nil, goldentest.List{"row", removed, goldentest.List{goldentest.List{"y@num", 2.0, int64(7)}}}))
@@ -122,21 +122,21 @@ func FuzzPutRows(f *testing.F) {
 		if _, err := c.Caller(0)("put_rows_here", mpack.AppendRaw([]byte{0x92, 0, 0x91}, row)); err != nil {
 			return
 		}
-		if err := c.Return(1); err != nil {
+		if err := c.Rejoin(1); err != nil {
 			t.Fatal(err)
 		}
 		c.Checkpoint()
-		c.Repeat(t, 0)
+		c.Replay(t, 0)
 	})
 }
 
-// A home collects the removals that it lacks. Near its limit, it leaves out those that are older than all of its own.
+// An owner collects the removals that it lacks. Near its limit, it leaves out those that are older than all of its own.
 func TestHomesCollectRemovals(t *testing.T) {
 	need.CI(t)
 	t.Parallel()
 	for own, wantOldest := range map[int]bool{10: true, 1 << 18: false} {
 		c := clusterOf(t, "recommender", `{"method": "inverted_index", `+numberRules+`}`)
-		c.Homes = func(key string) []int {
+		c.RingOrder = func(key string) []int {
 			if key == "oldest" || key == "latest" {
 				return []int{0, 1, 2}
 			}
@@ -154,7 +154,7 @@ func TestHomesCollectRemovals(t *testing.T) {
 			remove(0, fmt.Sprint(i))
 		}
 		remove(1, "latest")
-		if err := c.Return(0); err != nil {
+		if err := c.Rejoin(0); err != nil {
 			t.Fatal(err)
 		}
 

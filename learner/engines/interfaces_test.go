@@ -15,16 +15,16 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engines"
 )
 
-// optional lists the interfaces that nodes and mixers find by type assertion. The compiler does
+// optional lists the interfaces that servers and mixers find by type assertion. The compiler does
 // not notice when a type loses one.
 var optional = []reflect.Type{
 	reflect.TypeFor[engine.Compact](),
 	reflect.TypeFor[engine.Evaluated](),
-	reflect.TypeFor[engine.Home](),
+	reflect.TypeFor[engine.Owner](),
 	reflect.TypeFor[engine.Keeper](),
 	reflect.TypeFor[engine.Pusher](),
 	reflect.TypeFor[engine.Requeuer](),
-	reflect.TypeFor[engine.Returner](),
+	reflect.TypeFor[engine.Rejoiner](),
 	reflect.TypeFor[engine.Collector](),
 	reflect.TypeFor[engine.Stateful](),
 }

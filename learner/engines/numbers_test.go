@@ -49,7 +49,7 @@ func newServer(t testing.TB, typ, cfg string) *server {
 		t.Fatalf("there is no engine %s", typ)
 	}
 	env := goldentest.Env(false)
-	env.Foreign = false
+	env.CompatibilityMode = false
 	e := goldentest.Build(t, factory, cfg, env)
 	return &server{e, goldentest.InProcess(e)}
 }

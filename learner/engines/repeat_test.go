@@ -18,12 +18,12 @@ import (
 	methods "github.com/jubatus/jubatus-go/rpc/service"
 )
 
-// clusterOf returns a cluster of three nodes, in which a key has two homes, others whenever the
+// clusterOf returns a cluster of three servers, in which a key has two owners, others whenever the
 // ring changes.
 func clusterOf(t testing.TB, typ, config string) *goldentest.Cluster {
 	factory, _ := engines.Lookup(typ)
 	c := goldentest.NewCluster(t, factory, typ, config, 3)
-	c.Homes = func(key string) []int {
+	c.RingOrder = func(key string) []int {
 		first := int((uint64(crc32.ChecksumIEEE([]byte(key))) + c.Ring.Load()) % 3)
 		return []int{first, (first + 1) % 3, (first + 2) % 3}
 	}
@@ -38,15 +38,15 @@ func route(c *goldentest.Cluster, random *rand.Rand, call calltest.Call) {
 	case call.Method.Routing == methods.Broadcast:
 		nodes = []int{0, 1, 2}
 	case call.Method.Routing == methods.Hashed && random.IntN(8) > 0: // else the ring has just changed
-		nodes = c.Homes(call.Key())[:call.Method.Copies]
+		nodes = c.RingOrder(call.Key())[:call.Method.Copies]
 	}
 	for _, i := range nodes {
 		c.Caller(i)(call.Method.Name, call.Args()) //nolint:errcheck // some calls fail, such as those for unknown ids
 	}
 }
 
-// The recorded changes of each node of a cluster lead to the same model again, without other
-// nodes, also if calls between nodes have failed. They include the results of MIX. The same
+// The recorded changes of each server of a cluster lead to the same model again, without other
+// servers, also if calls between servers have failed. They include the results of MIX. The same
 // is true for those since a checkpoint, except for rounding.
 func TestRepeat(t *testing.T) {
 	need.Sequential(t)
@@ -84,7 +84,7 @@ func TestRepeat(t *testing.T) {
 					}
 				}
 				for i, e := range c.Engines {
-					again := c.Repeat(t, i)
+					again := c.Replay(t, i)
 					want, got := goldentest.Listed(t, e.Pack(nil)), goldentest.Listed(t, again.Pack(nil))
 					goldentest.SamePrepared(t, "model", want, got, goldentest.AsIs, 1e-7*float64(seed/2), func(v goldentest.Value) goldentest.Value {
 						if name == "tails" {

@@ -208,7 +208,7 @@ func TestMixWithOneContributor(t *testing.T) {
 				factory, _ := engines.Lookup(typ)
 				config, _ := docs.Starter(typ)
 				x := &soleLearner{T: t, mixedEngine: e, cluster: goldentest.NewCluster(t, factory, typ, string(config), 2)}
-				x.cluster.Homes = func(string) []int { return []int{0} }
+				x.cluster.RingOrder = func(string) []int { return []int{0} }
 				for i := 0; i < 2 && e.prepare != nil; i++ {
 					e.prepare(x.server(i))
 				}

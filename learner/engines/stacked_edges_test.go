@@ -39,7 +39,7 @@ func trainOne(n running, head []byte, d *data.Datum) error {
 	return err
 }
 
-// A node that joins before the first MIX has shapes, but no rows.
+// A server that joins before the first MIX has shapes, but no rows.
 func TestJoinBeforeFirstMix(t *testing.T) {
 	for _, typ := range []string{"classifier", "regression"} {
 		a, b, r := node(t, typ, third), node(t, typ, third), rand.New(rand.NewPCG(1, 1))

@@ -155,7 +155,7 @@ func TestReplayRepeatsEvictions(t *testing.T) {
 		}
 		before := restored.figure("dropped_features")
 		for _, change := range journal {
-			call(restored, func(c *engine.Call) { c.Repeat(change) })
+			call(restored, func(c *engine.Call) { c.Replay(change) })
 		}
 		if before == 0 || restored.figure("dropped_features") == before || !bytes.Equal(live.Pack(nil), restored.Pack(nil)) {
 			t.Errorf("%v: the replay leads from %v evictions to %v, and the live model is %v", m, before, restored.status(), live.status())
@@ -163,7 +163,7 @@ func TestReplayRepeatsEvictions(t *testing.T) {
 	}
 }
 
-// Nodes evict the same features whatever happens during MIXes, and the smallest limit counts.
+// Servers evict the same features whatever happens during MIXes, and the smallest limit counts.
 func TestNodesEvictAlike(t *testing.T) {
 	need.Sequential(t)
 	t.Parallel()
@@ -246,7 +246,7 @@ func TestTooManyLabels(t *testing.T) {
 	}
 }
 
-// A diff has only the part of the network that has learned, and a MIX changes no answer of its only node.
+// A diff has only the part of the network that has learned, and a MIX changes no answer of its only server.
 func TestDiffsHaveWhatHasChanged(t *testing.T) {
 	t.Parallel()
 	n, r := node(t, "classifier", third), rand.New(rand.NewPCG(1, 1))

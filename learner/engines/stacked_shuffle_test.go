@@ -32,7 +32,7 @@ func (r running) replayTrain(journal recording) (err error) {
 	for _, change := range journal {
 		var c engine.Call
 		c.Begin(new(sync.RWMutex), table.Update)
-		c.Repeat(change)
+		c.Replay(change)
 		err = r.Handlers()["train"](&c)
 	}
 	return err

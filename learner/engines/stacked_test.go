@@ -42,8 +42,8 @@ func everyKind(r *rand.Rand) *data.Datum {
 	return d
 }
 
-// mixLate is a MIX in which the nodes learn more between their diffs and the result, and in which the diff
-// of one node may be missing.
+// mixLate is a MIX in which the servers learn more between their diffs and the result, and in which the diff
+// of one server may be missing.
 func mixLate(t *testing.T, nodes []running, missing int, between func()) {
 	var results [][]byte
 	for part, m := range nodes[0].Mixables() {
@@ -68,7 +68,7 @@ func mixLate(t *testing.T, nodes []running, missing int, between func()) {
 	}
 }
 
-// Whatever happens during MIXes, each row counts once, and the nodes agree in the end.
+// Whatever happens during MIXes, each row counts once, and the servers agree in the end.
 func TestThirdEditionAgreesAfterMix(t *testing.T) {
 	need.Sequential(t)
 	t.Parallel()
@@ -81,7 +81,7 @@ func TestThirdEditionAgreesAfterMix(t *testing.T) {
 				rows++
 				if n, d := nodes[r.IntN(3)], everyKind(r); typ == "regression" {
 					n.learn(t, typ, rows, d)
-				} else { // labels appear one by one, and on any node
+				} else { // labels appear one by one, and on any server
 					n.must(t, "train", array(array(mpack.AppendRaw(nil, fmt.Sprint(r.IntN(1+rows*rows/(100+1000*int(seed%2)))%15)), d.Append(nil))))
 				}
 			}
@@ -113,7 +113,7 @@ func TestThirdEditionAgreesAfterMix(t *testing.T) {
 	}
 }
 
-// What a node learns while its cluster has a single label is not lost.
+// What a server learns while its cluster has a single label is not lost.
 func TestThirdEditionSharesItsFirstLabel(t *testing.T) {
 	nodes := []running{node(t, "classifier", third), node(t, "classifier", third)}
 	texts := []string{"cheap pills", "see you"}

@@ -13,7 +13,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// recordedRing assigns all keys or none to a node.
+// recordedRing assigns all keys or none to a server.
 type recordedRing struct {
 	engine.Alone
 	owner bool

@@ -40,7 +40,7 @@ func (r *Replica) Execute(calls []engine.Change) (outcomes []Outcome, made []eng
 func (r *Replica) Replay(made []engine.Change) (err error) {
 	for _, change := range made {
 		var c engine.Call
-		c.Repeat(change)
+		c.Replay(change)
 		err = errors.Join(err, r.handle(change.Method, &c))
 	}
 	return err

@@ -15,10 +15,10 @@ type Journal interface {
 	Close() error
 
 	Pause(ctx context.Context) (resume func())
-	Own() changes.Set
-	Kept() changes.Set
+	Own() changes.VersionVector
+	Kept() changes.VersionVector
 	Sent()
-	Committed(result []byte, with bool, before changes.Model, calls []engine.Change)
+	Committed(result []byte, with bool, before changes.ModelVersion, calls []engine.Change)
 	Commit() error
 	Flush(ctx context.Context) error
 
@@ -41,8 +41,8 @@ func (memory) Open(context.Context) error                     { return nil }
 func (memory) Ready() error                                   { return nil }
 func (memory) Close() error                                   { return nil }
 func (memory) Pause(context.Context) func()                   { return func() {} }
-func (memory) Own() changes.Set                               { return nil }
-func (m memory) Kept() changes.Set                            { return m.r.Version().Changes }
+func (memory) Own() changes.VersionVector                     { return nil }
+func (m memory) Kept() changes.VersionVector                  { return m.r.Version().Changes }
 func (memory) Sent()                                          {}
 func (memory) Commit() error                                  { return nil }
 func (memory) Flush(context.Context) error                    { return nil }
@@ -51,7 +51,7 @@ func (memory) Copies() int                                    { return 0 }
 func (memory) Status(func(key, value string))                 {}
 func (memory) Metrics(metrics.Set)                            {}
 
-func (memory) Committed([]byte, bool, changes.Model, []engine.Change) {}
+func (memory) Committed([]byte, bool, changes.ModelVersion, []engine.Change) {}
 
 func (m memory) Take(_ context.Context, replace func()) (int, error) {
 	m.r.Adopt(replace)

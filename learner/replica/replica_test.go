@@ -50,7 +50,7 @@ func (n *notes) push(c *engine.Call) error {
 
 func (n *notes) clear(c *engine.Call) error {
 	c.Acquire()
-	if n.stuck || !c.Repeated() { // a new call would also clear other servers
+	if n.stuck || !c.Replaying() { // a new call would also clear other servers
 		return errRefused
 	}
 	n.shared = ""
@@ -78,11 +78,11 @@ func (c *resetCounter) ResetVersion() { c.resets++ }
 type minimal struct{ engine.Engine }
 
 // first is the version with which the replicas of the tests begin.
-var first = changes.Model{Name: 5, Clears: 1, Mixes: 2, Changes: changes.Set{7: 3}}
+var first = changes.ModelVersion{Name: 5, Epoch: 1, Mixes: 2, Changes: changes.VersionVector{7: 3}}
 
 func newReplica(e engine.Engine) *Replica { return New(e, new(sync.RWMutex), new(first)) }
 
-func expectVersion(t *testing.T, r *Replica, want changes.Model) {
+func expectVersion(t *testing.T, r *Replica, want changes.ModelVersion) {
 	t.Helper()
 	if diff := cmp.Diff(want, r.Current()); diff != "" {
 		t.Errorf("version (-want +got):\n%s", diff)
@@ -92,7 +92,7 @@ func expectVersion(t *testing.T, r *Replica, want changes.Model) {
 // The version advances only with a result that has changed the model. An invalid model claims no changes, and stays in its epoch.
 func TestVersionFollowsTheModel(t *testing.T) {
 	r := newReplica(new(notes))
-	next := changes.Model{Name: 6, Clears: 1, Mixes: 3, Changes: changes.Set{7: 4}}
+	next := changes.ModelVersion{Name: 6, Epoch: 1, Mixes: 3, Changes: changes.VersionVector{7: 4}}
 
 	r.Mix(next, func() bool { return false })
 	expectVersion(t, r, first)
@@ -100,7 +100,7 @@ func TestVersionFollowsTheModel(t *testing.T) {
 	expectVersion(t, r, next)
 
 	r.Invalidate(9)
-	expectVersion(t, r, changes.Model{Name: 9, Clears: 1})
+	expectVersion(t, r, changes.ModelVersion{Name: 9, Epoch: 1})
 }
 
 // An engine learns of a replacement only if that begins another epoch.
@@ -108,14 +108,14 @@ func TestReplace(t *testing.T) {
 	n := new(notes)
 	r := newReplica(n)
 
-	r.Replace(func() { n.shared = "copied" }, changes.Model{Name: 6, Clears: 1})
+	r.Replace(func() { n.shared = "copied" }, changes.ModelVersion{Name: 6, Epoch: 1})
 	if n.shared != "copied" || n.epochs != 0 {
 		t.Errorf("the model is %q, after %d new epochs", n.shared, n.epochs)
 	}
 
 	for _, r := range []*Replica{r, newReplica(minimal{n})} {
-		r.Replace(nil, changes.Model{Clears: 2})
-		expectVersion(t, r, changes.Model{Clears: 2})
+		r.Replace(nil, changes.ModelVersion{Epoch: 2})
+		expectVersion(t, r, changes.ModelVersion{Epoch: 2})
 	}
 	if n.epochs != 1 {
 		t.Errorf("%d epochs have begun", n.epochs)
@@ -129,15 +129,15 @@ func TestAdopt(t *testing.T) {
 		clears uint64
 		want   string
 	}{
-		"the same epoch":       {func(n *notes) engine.Engine { return n }, first.Clears, "own"},
-		"another epoch":        {func(n *notes) engine.Engine { return n }, first.Clears + 1, "other"},
-		"MIX carries all data": {func(n *notes) engine.Engine { return minimal{n} }, first.Clears, "other"},
+		"the same epoch":       {func(n *notes) engine.Engine { return n }, first.Epoch, "own"},
+		"another epoch":        {func(n *notes) engine.Engine { return n }, first.Epoch + 1, "other"},
+		"MIX carries all data": {func(n *notes) engine.Engine { return minimal{n} }, first.Epoch, "other"},
 	} {
 		n := &notes{own: "own"}
 		r := newReplica(test.wrap(n))
 
 		_, err := Memory(r).Take(t.Context(), func() {
-			r.Replace(func() { n.own = "other" }, changes.Model{Clears: test.clears})
+			r.Replace(func() { n.own = "other" }, changes.ModelVersion{Epoch: test.clears})
 		})
 		if err != nil || n.own != test.want {
 			t.Errorf("%s: the server has %q, want %q: %v", name, n.own, test.want, err)
@@ -160,7 +160,7 @@ func TestClear(t *testing.T) {
 	if err := Memory(r).Clear(t.Context(), 9); err != nil || n.shared != "" {
 		t.Errorf("the model is %q: %v", n.shared, err)
 	}
-	expectVersion(t, r, changes.Model{Clears: 9, Changes: first.Changes})
+	expectVersion(t, r, changes.ModelVersion{Epoch: 9, Changes: first.Changes})
 	if cleared := r.stored.Positions.Cleared("topic"); cleared != 4 || n.mixable.resets != 1 {
 		t.Errorf("the topic is cleared up to %d, and the versions were reset %d times", cleared, n.mixable.resets)
 	}
@@ -236,7 +236,7 @@ func TestClearIsRecordedUnderTheLock(t *testing.T) {
 type owner struct{ minimal }
 
 func (owner) KeepsOwn()                 {}
-func (owner) Return(*engine.Call) error { return nil }
+func (owner) Rejoin(*engine.Call) error { return nil }
 
 // The optional methods of an engine decide how it gets its data back, even if it is wrapped.
 func TestRejoin(t *testing.T) {

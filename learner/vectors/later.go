@@ -72,7 +72,7 @@ func LearnLater[H, S any](
 		if m.head, err = read(r); err != nil {
 			return err
 		}
-		if m.Call.Repeated() {
+		if m.Call.Replaying() {
 			store.Replayed(m.id)
 		}
 		var entry waiting.Entry

@@ -57,7 +57,7 @@ func Build[M Model](
 	if err != nil {
 		return nil, err
 	}
-	e.Converter.Weights().CountOccurrences(env.Foreign)
+	e.Converter.Weights().CountOccurrences(env.CompatibilityMode)
 	return e, nil
 }
 

@@ -67,7 +67,7 @@ type Transport interface {
 	// the cluster's name, and returns the encoded result. It must not keep
 	// params, and the caller owns the result. A call that is repeatable may be
 	// executed twice.
-	Call(ctx context.Context, method string, params []byte, repeatable bool) (result []byte, err error)
+	Call(ctx context.Context, method string, params []byte, retryable bool) (result []byte, err error)
 	// Close ends all calls.
 	Close()
 }

@@ -48,16 +48,16 @@ func (n *network) Close() {
 }
 
 // Call implements Transport.
-func (n *network) Call(ctx context.Context, method string, params []byte, repeatable bool) ([]byte, error) {
+func (n *network) Call(ctx context.Context, method string, params []byte, retryable bool) ([]byte, error) {
 	for attempt := 0; ; attempt++ {
-		result, err := n.gateways.Call(ctx, method, params, repeatable)
+		result, err := n.gateways.Call(ctx, method, params, retryable)
 		if err == nil {
 			return result, nil
 		}
 		if ctx.Err() != nil {
 			return nil, fmt.Errorf("%s: %w", n.addr, ctx.Err())
 		}
-		if attempt == len(n.pauses) || !n.retries(err, repeatable) {
+		if attempt == len(n.pauses) || !n.retries(err, retryable) {
 			return nil, n.Explain(err)
 		}
 		select {
@@ -75,21 +75,21 @@ func (n *network) Pipeline() *gateways.Pipeline { return n.gateways.Pipeline() }
 
 // retries reports whether a failed call gets another attempt. With several gateways, that includes the errors that they
 // answer while the cluster recovers from the loss of a machine. A call that has timed out has waited long enough.
-func (n *network) retries(err error, repeatable bool) bool {
+func (n *network) retries(err error, retryable bool) bool {
 	if !n.gateways.Several() {
-		return worthRepeating(err, repeatable)
+		return worthRetrying(err, retryable)
 	}
-	return gateways.Retryable(err, repeatable) && !outcome.Has(err, outcome.Timeout, outcome.Untrusted)
+	return gateways.Retryable(err, retryable) && !outcome.Has(err, outcome.Timeout, outcome.Untrusted)
 }
 
-// worthRepeating reports whether a call that failed may succeed next time and
+// worthRetrying reports whether a call that failed may succeed next time and
 // do no harm.
-func worthRepeating(err error, repeatable bool) bool {
+func worthRetrying(err error, retryable bool) bool {
 	var lost *rpc.CallError
 	if !errors.As(err, &lost) || errors.Is(err, rpc.ErrTimeout) {
 		return false
 	}
-	return outcome.Of(err).Retryable(repeatable)
+	return outcome.Of(err).Retryable(retryable)
 }
 
 // Explain adds to an error what its text lacks.

@@ -30,10 +30,10 @@ func TestWorthRepeating(t *testing.T) {
 		{"error of the server", &rpc.RemoteError{Object: []byte{2}}, false, false},
 	}
 	for _, test := range tests {
-		if got := worthRepeating(test.err, true); got != test.query {
+		if got := worthRetrying(test.err, true); got != test.query {
 			t.Errorf("%s: query: %v", test.name, got)
 		}
-		if got := worthRepeating(test.err, false); got != test.anything {
+		if got := worthRetrying(test.err, false); got != test.anything {
 			t.Errorf("%s: update: %v", test.name, got)
 		}
 	}

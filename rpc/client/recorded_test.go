@@ -18,9 +18,9 @@ func TestRecordedOutcomes(t *testing.T) {
 			treatment = "ErrClosed"
 		}
 		switch {
-		case worthRepeating(err, false):
+		case worthRetrying(err, false):
 			return treatment + ",retry"
-		case worthRepeating(err, true):
+		case worthRetrying(err, true):
 			return treatment + ",retry query"
 		}
 		return treatment

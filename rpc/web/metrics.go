@@ -70,7 +70,7 @@ func (s *site) metrics() http.Handler {
 	registry.MustRegister(s.Collectors...)
 	return promhttp.HandlerFor(registry, promhttp.HandlerOpts{
 		ErrorLog: slog.NewLogLogger(s.Log.Handler(), slog.LevelWarn),
-		// One broken figure must not hide all others.
+		// One broken metric must not hide all others.
 		ErrorHandling: promhttp.ContinueOnError,
 	})
 }

@@ -17,7 +17,7 @@ func TestRedactView(t *testing.T) {
 		Log:        []cluster.Line{{Line: activity.Line{Text: crash}}},
 		Problem:    "the server does not start: " + crash,
 		Conditions: []activity.Condition{{What: "the server does not start: " + crash}},
-		Processes:  []cluster.Process{{Error: "SECRET", Figures: activity.Figures{Children: []activity.Child{{Reason: crash}}}}},
+		Processes:  []cluster.Process{{Error: "SECRET", Metrics: activity.Metrics{Children: []activity.Child{{Reason: crash}}}}},
 		Risks: []activity.Risk{
 			{Cluster: model, Cost: activity.CostFault, What: "stat/x: a:1 has withdrawn: " + crash},
 			{Cluster: model, Cost: activity.CostFault, What: "stat/x: a:1 cannot reach b:1 (error: SECRET)"},

@@ -68,9 +68,9 @@ type Options struct {
 	Version string
 	Addr    string // of the process, maybe a name
 
-	Collectors []prometheus.Collector                                // of the process's own figures
+	Collectors []prometheus.Collector                                // of the process's own metrics
 	Processes  func(ctx context.Context) ([]activity.Process, error) // returns all that Prometheus should ask; nil: unknown
-	Overview   *cluster.Node                                         // shows the cluster
+	Overview   *cluster.Reporter                                     // shows the cluster
 
 	Ready func() error // returns why calls should be sent elsewhere; nil: always ready
 	Log   *slog.Logger // nil: silent

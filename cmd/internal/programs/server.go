@@ -196,7 +196,7 @@ func (r *server) machineName() string {
 }
 
 // node returns a node with these settings.
-func (r *server) node() (*learner.Node, error) {
+func (r *server) node() (*learner.Server, error) {
 	o := learner.Options{
 		Type:    r.typ,
 		Program: r.program,
@@ -228,10 +228,10 @@ func (r *server) node() (*learner.Node, error) {
 		Sync:         durable.Sync(r.sync),
 		Checkpoint:   startCheckpoint,
 
-		Coordinator:      r.location.String(),
-		ZooKeeperTimeout: r.ZooKeeperTimeout,
-		Name:             r.name,
-		Foreign:          r.location.Cluster == "",
+		Coordinator:       r.location.String(),
+		ZooKeeperTimeout:  r.ZooKeeperTimeout,
+		Name:              r.name,
+		CompatibilityMode: r.location.Cluster == "",
 		Settings: mix.Settings{
 			Mixer:               r.mixer,
 			IntervalSec:         r.intervalSec,

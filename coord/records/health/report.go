@@ -49,8 +49,8 @@ type Report struct {
 
 // Updates are some updates of a model in one epoch.
 type Updates struct {
-	Epoch   uint64      `json:"epoch"`
-	Changes changes.Set `json:"changes,omitempty"`
+	Epoch   uint64                `json:"epoch"`
+	Changes changes.VersionVector `json:"changes,omitempty"`
 }
 
 // Disk is the condition of a server's disk. It is empty if writes are prompt.
@@ -144,7 +144,7 @@ func (all Reports) Shared(withdrawn Report) bool {
 		if other.Mixed == nil || other.Withdrawn != "" || other.Disk == Hung {
 			return false
 		}
-		has := changes.Model{Clears: other.Mixed.Epoch, Changes: other.Mixed.Changes}
-		return has.Covers(changes.Floor{Clears: own.Epoch, Changes: own.Changes})
+		has := changes.ModelVersion{Epoch: other.Mixed.Epoch, Changes: other.Mixed.Changes}
+		return has.Covers(changes.LowWaterMark{Epoch: own.Epoch, Changes: own.Changes})
 	})
 }

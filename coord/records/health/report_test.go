@@ -26,7 +26,7 @@ func TestSelections(t *testing.T) {
 
 // The updates of a withdrawn server count as shared only if a working server is known to have them.
 func TestShared(t *testing.T) {
-	updates := func(epoch, n uint64) *Updates { return &Updates{Epoch: epoch, Changes: changes.Set{7: n}} }
+	updates := func(epoch, n uint64) *Updates { return &Updates{Epoch: epoch, Changes: changes.VersionVector{7: n}} }
 	own := updates(1, 5)
 	for name, test := range map[string]struct {
 		acknowledged *Updates

@@ -2,7 +2,7 @@
 // cluster's servers may use, and on whose disks it is. It keeps one invariant:
 //
 //	Every acknowledged update of the current epoch is on the disk of a server in the roster,
-//	and is either in that server's journal or demanded by the floor.
+//	and is either in that server's journal or demanded by the low-water mark.
 //
 // The record is only changed by compare-and-swap. The methods of Manifest are pure functions.
 package manifest
@@ -17,8 +17,8 @@ import (
 
 // Manifest is the record of one cluster. Its methods never change the maps of their receiver.
 type Manifest struct {
-	// Legacy is set if the record is empty or the floor of release e1f43a6, as in ZooKeeper
-	// clusters and during an upgrade. Only the epoch's number and configuration and the floor
+	// Legacy is set if the record is empty or the low-water mark of release e1f43a6, as in ZooKeeper
+	// clusters and during an upgrade. Only the epoch's number and configuration and the low-water mark
 	// are stored then, and a model with a higher epoch is admissible, too.
 	Legacy bool `json:"-"`
 
@@ -26,14 +26,14 @@ type Manifest struct {
 	Revision uint64 `json:"revision"` // counts changes
 	Epoch    Epoch  `json:"epoch"`
 
-	// Floor is the version vector that every model must contain.
-	Floor changes.Set `json:"floor"`
-	// Volatile is set while no disk has what the floor demands.
+	// LowWaterMark is the version vector that every model must contain.
+	LowWaterMark changes.VersionVector `json:"floor"`
+	// Volatile is set while no disk has what the low-water mark demands.
 	Volatile bool `json:"volatile,omitempty"`
-	// Uncommitted is set while the model may have data that neither a journal has nor the floor
+	// Uncommitted is set while the model may have data that neither a journal has nor the low-water mark
 	// demands. The next master then makes a commit.
 	Uncommitted bool `json:"uncommitted,omitempty"`
-	// LossAccepted is when an operator last lowered the floor, in Unix microseconds.
+	// LossAccepted is when an operator last lowered the low-water mark, in Unix microseconds.
 	LossAccepted uint64 `json:"loss_accepted,omitempty"`
 
 	// Hold names the file that an agent is loading into the servers, or writing from them. Until that
@@ -86,13 +86,13 @@ type Member struct {
 }
 
 // Admits reports whether servers may use a model.
-func (m Manifest) Admits(v changes.Model) bool {
-	return (m.Legacy || v.Clears == m.Epoch.Number) && v.Covers(m.LegacyFloor())
+func (m Manifest) Admits(v changes.ModelVersion) bool {
+	return (m.Legacy || v.Epoch == m.Epoch.Number) && v.Covers(m.LegacyLowWaterMark())
 }
 
-// LegacyFloor returns what release e1f43a6 records of a manifest.
-func (m Manifest) LegacyFloor() changes.Floor {
-	return changes.Floor{Clears: m.Epoch.Number, Changes: m.Floor, Config: m.Epoch.Config}
+// LegacyLowWaterMark returns what release e1f43a6 records of a manifest.
+func (m Manifest) LegacyLowWaterMark() changes.LowWaterMark {
+	return changes.LowWaterMark{Epoch: m.Epoch.Number, Changes: m.LowWaterMark, Config: m.Epoch.Config}
 }
 
 // Has reports whether a server is in the roster.
@@ -117,7 +117,7 @@ func (m Manifest) Away(registered Servers) (ids []string) {
 }
 
 // Dormant reports whether the model is only on the disks of members that are away. A server
-// without a model must wait for one of them, even if the floor demands nothing yet.
+// without a model must wait for one of them, even if the low-water mark demands nothing yet.
 func (m Manifest) Dormant(registered Servers) bool {
 	return m.OnDisk() && !slices.ContainsFunc(registered, func(s Server) bool { return m.Has(s.ID) })
 }
@@ -130,18 +130,18 @@ func (m Manifest) Admit(s Server, registered Servers) Manifest {
 	return m.withMachine(s)
 }
 
-// Forget removes a server from the roster. The floor stays.
+// Forget removes a server from the roster. The low-water mark stays.
 func (m Manifest) Forget(id string) Manifest {
 	return m.keep(func(other string, _ Member) bool { return other != id })
 }
 
-// AcceptLoss forgets all members that are away and lets the newest remaining model replace the floor.
+// AcceptLoss forgets all members that are away and lets the newest remaining model replace the low-water mark.
 func (m Manifest) AcceptLoss(registered Servers, now time.Time) Manifest {
 	if m.Legacy {
 		return Manifest{Legacy: true, Epoch: Epoch{Config: m.Epoch.Config}}
 	}
 	m = m.running(registered)
-	m.Floor, m.Volatile, m.Uncommitted, m.LossAccepted = nil, false, true, later(m.LossAccepted, now)
+	m.LowWaterMark, m.Volatile, m.Uncommitted, m.LossAccepted = nil, false, true, later(m.LossAccepted, now)
 	return m
 }
 
@@ -151,9 +151,9 @@ func (m Manifest) AcceptLoss(registered Servers, now time.Time) Manifest {
 func (m Manifest) Begin(e Epoch, onDisk bool, registered Servers, now time.Time) Manifest {
 	m = m.running(registered)
 	e.Number = later(m.Epoch.Number, now)
-	m.Epoch, m.Floor, m.Volatile, m.Uncommitted = e, nil, false, e.Parts
+	m.Epoch, m.LowWaterMark, m.Volatile, m.Uncommitted = e, nil, false, e.Parts
 	if e.Marker != 0 {
-		m.Floor, m.Volatile = changes.Set{e.Marker: 1}, !onDisk && !m.OnDisk()
+		m.LowWaterMark, m.Volatile = changes.VersionVector{e.Marker: 1}, !onDisk && !m.OnDisk()
 	}
 	if m.Ring.Copies == 0 {
 		return m
@@ -166,23 +166,23 @@ func (m Manifest) Begin(e Epoch, onDisk bool, registered Servers, now time.Time)
 	return m.restartRing(e.Marker == 0)
 }
 
-// Raise adds changes of a model of an epoch to the floor.
-func (m Manifest) Raise(epoch uint64, more changes.Set) Manifest {
+// Raise adds changes of a model of an epoch to the low-water mark.
+func (m Manifest) Raise(epoch uint64, more changes.VersionVector) Manifest {
 	if epoch != m.Epoch.Number { // only with Legacy
-		m.Epoch.Number, m.Floor = epoch, nil
+		m.Epoch.Number, m.LowWaterMark = epoch, nil
 	}
-	m.Floor = m.Floor.Union(more)
+	m.LowWaterMark = m.LowWaterMark.Union(more)
 	return m
 }
 
-// Demands reports whether the floor contains some changes.
-func (m Manifest) Demands(some changes.Set) bool {
-	return changes.Model{Changes: m.Floor}.Covers(changes.Floor{Changes: some})
+// Demands reports whether the low-water mark contains some changes.
+func (m Manifest) Demands(some changes.VersionVector) bool {
+	return changes.ModelVersion{Changes: m.LowWaterMark}.Covers(changes.LowWaterMark{Changes: some})
 }
 
 // Recover undoes a step back of the coordination service, such as a restore, with the copy that a
 // server of the same cluster has cached. Epochs and accepted losses only move forward, and so does
-// the floor between them. Roster and ring are those of the latest copy, even if a server with an
+// the low-water mark between them. Roster and ring are those of the latest copy, even if a server with an
 // earlier one has changed the manifest since. changed is false if the copy adds nothing.
 func (m Manifest) Recover(cached Manifest) (next Manifest, changed bool) {
 	order := slices.Compare([]uint64{cached.Epoch.Number, cached.LossAccepted}, []uint64{m.Epoch.Number, m.LossAccepted})
@@ -194,15 +194,15 @@ func (m Manifest) Recover(cached Manifest) (next Manifest, changed bool) {
 	case cached.Revision > m.Revision, cached.Restores < m.Restores && cached.Revision > m.Restored:
 		next = m.rebuilt(cached)
 		if cached.Volatile {
-			next.Floor, next.Volatile = m.Floor, m.Volatile
+			next.LowWaterMark, next.Volatile = m.LowWaterMark, m.Volatile
 		} else if !m.Volatile {
-			next = next.Raise(m.Epoch.Number, m.Floor)
+			next = next.Raise(m.Epoch.Number, m.LowWaterMark)
 		}
 		return next, true
-	case cached.Volatile, m.Demands(cached.Floor):
+	case cached.Volatile, m.Demands(cached.LowWaterMark):
 		return m, false
 	}
-	return m.Raise(m.Epoch.Number, cached.Floor), true
+	return m.Raise(m.Epoch.Number, cached.LowWaterMark), true
 }
 
 // rebuilt returns a cached manifest as the successor of m.

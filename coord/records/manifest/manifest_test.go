@@ -32,17 +32,17 @@ func difference(want, got Manifest) string { return cmp.Diff(want, got, cmpopts.
 
 func TestAdmits(t *testing.T) {
 	for name, test := range map[string]struct {
-		model            changes.Model
+		model            changes.ModelVersion
 		manifest, legacy bool
 	}{
-		"the floor":        {changes.Model{Clears: 5, Changes: changes.Set{1: 3}}, true, true},
-		"more":             {changes.Model{Clears: 5, Changes: changes.Set{1: 4, 2: 1}}, true, true},
-		"less":             {changes.Model{Clears: 5, Changes: changes.Set{1: 2, 2: 9}}, false, false},
-		"empty":            {changes.Model{Clears: 5}, false, false},
-		"an earlier epoch": {changes.Model{Clears: 4, Changes: changes.Set{1: 3}}, false, false},
-		"a later epoch":    {changes.Model{Clears: 6}, false, true},
+		"the floor":        {changes.ModelVersion{Epoch: 5, Changes: changes.VersionVector{1: 3}}, true, true},
+		"more":             {changes.ModelVersion{Epoch: 5, Changes: changes.VersionVector{1: 4, 2: 1}}, true, true},
+		"less":             {changes.ModelVersion{Epoch: 5, Changes: changes.VersionVector{1: 2, 2: 9}}, false, false},
+		"empty":            {changes.ModelVersion{Epoch: 5}, false, false},
+		"an earlier epoch": {changes.ModelVersion{Epoch: 4, Changes: changes.VersionVector{1: 3}}, false, false},
+		"a later epoch":    {changes.ModelVersion{Epoch: 6}, false, true},
 	} {
-		m := Manifest{Epoch: Epoch{Number: 5}, Floor: changes.Set{1: 3}}
+		m := Manifest{Epoch: Epoch{Number: 5}, LowWaterMark: changes.VersionVector{1: 3}}
 		if got := m.Admits(test.model); got != test.manifest {
 			t.Errorf("%s: admitted: %v", name, got)
 		}
@@ -54,8 +54,8 @@ func TestAdmits(t *testing.T) {
 }
 
 func TestDemands(t *testing.T) {
-	m := Manifest{Epoch: Epoch{Number: 5}, Floor: changes.Set{1: 3, 2: 1}}
-	if !m.Demands(nil) || !m.Demands(changes.Set{1: 2}) || m.Demands(changes.Set{1: 4}) || m.Demands(changes.Set{1: 1, 3: 1}) {
+	m := Manifest{Epoch: Epoch{Number: 5}, LowWaterMark: changes.VersionVector{1: 3, 2: 1}}
+	if !m.Demands(nil) || !m.Demands(changes.VersionVector{1: 2}) || m.Demands(changes.VersionVector{1: 4}) || m.Demands(changes.VersionVector{1: 1, 3: 1}) {
 		t.Error("Demands is not inclusion in the floor")
 	}
 }
@@ -85,7 +85,7 @@ func TestAwayAndDormant(t *testing.T) {
 // Each rule gives the expected manifest, and leaves its receiver as it was.
 func TestChanges(t *testing.T) {
 	now, early := time.UnixMicro(1000), time.UnixMicro(-1)
-	floor, epoch := changes.Set{1: 3}, Epoch{Number: 5, Config: "{}"}
+	mark, epoch := changes.VersionVector{1: 3}, Epoch{Number: 5, Config: "{}"}
 	moved := a
 	moved.Identity.Port = 9
 	for name, test := range map[string]struct {
@@ -98,8 +98,8 @@ func TestChanges(t *testing.T) {
 			Manifest{Roster: members(a)},
 		},
 		"admit keeps away disks and drops other ended sessions": {
-			Manifest{Roster: members(b, v), Floor: floor}, func(m Manifest) Manifest { return m.Admit(a, Servers{a}) },
-			Manifest{Roster: members(a, b), Floor: floor},
+			Manifest{Roster: members(b, v), LowWaterMark: mark}, func(m Manifest) Manifest { return m.Admit(a, Servers{a}) },
+			Manifest{Roster: members(a, b), LowWaterMark: mark},
 		},
 		"admit at a new address": {
 			Manifest{Roster: members(a)}, func(m Manifest) Manifest { return m.Admit(moved, Servers{moved}) },
@@ -114,11 +114,11 @@ func TestChanges(t *testing.T) {
 			Manifest{Roster: members(v), Volatile: true},
 		},
 		"forget": {
-			Manifest{Roster: members(a, b), Floor: floor}, func(m Manifest) Manifest { return m.Forget("b").Forget("unknown") },
-			Manifest{Roster: members(a), Floor: floor},
+			Manifest{Roster: members(a, b), LowWaterMark: mark}, func(m Manifest) Manifest { return m.Forget("b").Forget("unknown") },
+			Manifest{Roster: members(a), LowWaterMark: mark},
 		},
 		"accept a loss": {
-			Manifest{Epoch: epoch, Roster: members(a, b), Floor: floor, Volatile: true},
+			Manifest{Epoch: epoch, Roster: members(a, b), LowWaterMark: mark, Volatile: true},
 			func(m Manifest) Manifest { return m.AcceptLoss(Servers{a, v}, now) },
 			Manifest{Epoch: epoch, Roster: members(a), Uncommitted: true, LossAccepted: 1000},
 		},
@@ -127,11 +127,11 @@ func TestChanges(t *testing.T) {
 			Manifest{Uncommitted: true, LossAccepted: 8},
 		},
 		"accept a loss in a legacy record": {
-			Manifest{Legacy: true, Epoch: epoch, Floor: floor}, func(m Manifest) Manifest { return m.AcceptLoss(nil, now) },
+			Manifest{Legacy: true, Epoch: epoch, LowWaterMark: mark}, func(m Manifest) Manifest { return m.AcceptLoss(nil, now) },
 			Manifest{Legacy: true, Epoch: Epoch{Config: "{}"}},
 		},
 		"begin empty": {
-			Manifest{Cluster: "c", Epoch: epoch, Roster: members(a, b), Floor: floor, Volatile: true, Uncommitted: true},
+			Manifest{Cluster: "c", Epoch: epoch, Roster: members(a, b), LowWaterMark: mark, Volatile: true, Uncommitted: true},
 			func(m Manifest) Manifest { return m.Begin(Epoch{Cause: "clear"}, false, Servers{a}, now) },
 			Manifest{Cluster: "c", Epoch: Epoch{Number: 1000, Cause: "clear"}, Roster: members(a)},
 		},
@@ -140,24 +140,24 @@ func TestChanges(t *testing.T) {
 			Manifest{Epoch: Epoch{Number: 6}},
 		},
 		"begin with a model on disk": {
-			Manifest{Floor: floor}, func(m Manifest) Manifest { return m.Begin(Epoch{Marker: 9}, true, nil, now) },
-			Manifest{Epoch: Epoch{Number: 1000, Marker: 9}, Floor: changes.Set{9: 1}},
+			Manifest{LowWaterMark: mark}, func(m Manifest) Manifest { return m.Begin(Epoch{Marker: 9}, true, nil, now) },
+			Manifest{Epoch: Epoch{Number: 1000, Marker: 9}, LowWaterMark: changes.VersionVector{9: 1}},
 		},
 		"begin with a model in memory": {
 			Manifest{Roster: members(a, v)}, func(m Manifest) Manifest { return m.Begin(Epoch{Marker: 9}, false, Servers{v}, now) },
-			Manifest{Epoch: Epoch{Number: 1000, Marker: 9}, Floor: changes.Set{9: 1}, Roster: members(v), Volatile: true},
+			Manifest{Epoch: Epoch{Number: 1000, Marker: 9}, LowWaterMark: changes.VersionVector{9: 1}, Roster: members(v), Volatile: true},
 		},
 		"begin with parts": {
 			Manifest{Roster: members(a)}, func(m Manifest) Manifest { return m.Begin(Epoch{Marker: 9, Parts: true}, true, Servers{a}, now) },
-			Manifest{Epoch: Epoch{Number: 1000, Marker: 9, Parts: true}, Floor: changes.Set{9: 1}, Roster: members(a), Uncommitted: true},
+			Manifest{Epoch: Epoch{Number: 1000, Marker: 9, Parts: true}, LowWaterMark: changes.VersionVector{9: 1}, Roster: members(a), Uncommitted: true},
 		},
 		"raise never lowers": {
-			Manifest{Epoch: epoch, Floor: floor}, func(m Manifest) Manifest { return m.Raise(5, changes.Set{1: 2, 2: 1}) },
-			Manifest{Epoch: epoch, Floor: changes.Set{1: 3, 2: 1}},
+			Manifest{Epoch: epoch, LowWaterMark: mark}, func(m Manifest) Manifest { return m.Raise(5, changes.VersionVector{1: 2, 2: 1}) },
+			Manifest{Epoch: epoch, LowWaterMark: changes.VersionVector{1: 3, 2: 1}},
 		},
 		"raise a legacy record to another epoch": {
-			Manifest{Legacy: true, Floor: floor}, func(m Manifest) Manifest { return m.Raise(6, changes.Set{2: 1}) },
-			Manifest{Legacy: true, Epoch: Epoch{Number: 6}, Floor: changes.Set{2: 1}},
+			Manifest{Legacy: true, LowWaterMark: mark}, func(m Manifest) Manifest { return m.Raise(6, changes.VersionVector{2: 1}) },
+			Manifest{Legacy: true, Epoch: Epoch{Number: 6}, LowWaterMark: changes.VersionVector{2: 1}},
 		},
 	} {
 		text := string(test.before.Text())
@@ -171,17 +171,17 @@ func TestChanges(t *testing.T) {
 }
 
 func TestRecover(t *testing.T) {
-	at := func(revision, epoch, loss uint64, floor changes.Set) Manifest {
-		return Manifest{Revision: revision, Epoch: Epoch{Number: epoch}, LossAccepted: loss, Floor: floor}
+	at := func(revision, epoch, loss uint64, mark changes.VersionVector) Manifest {
+		return Manifest{Revision: revision, Epoch: Epoch{Number: epoch}, LossAccepted: loss, LowWaterMark: mark}
 	}
-	stored := at(10, 5, 2, changes.Set{1: 3})
-	legacy, volatile := at(0, 9, 0, nil), at(11, 5, 2, changes.Set{1: 4})
+	stored := at(10, 5, 2, changes.VersionVector{1: 3})
+	legacy, volatile := at(0, 9, 0, nil), at(11, 5, 2, changes.VersionVector{1: 4})
 	legacy.Legacy, volatile.Volatile = true, true
 	from := func(revision uint64, m Manifest) Manifest {
 		m.Restored, m.Restores = revision, 1
 		return m
 	}
-	grown := at(8, 5, 2, changes.Set{1: 3})
+	grown := at(8, 5, 2, changes.VersionVector{1: 3})
 	grown.Roster = map[string]Member{"new": {}}
 	regrown := from(8, grown)
 	regrown.Revision = 10
@@ -191,11 +191,11 @@ func TestRecover(t *testing.T) {
 		"its copy is outdated":     {regrown, from(6, at(9, 5, 2, nil)), regrown},
 		"equal":                    {stored, stored, stored},
 		"legacy copy":              {stored, legacy, stored},
-		"earlier epoch":            {stored, at(99, 4, 9, changes.Set{1: 9}), stored},
-		"before a loss":            {stored, at(99, 5, 1, changes.Set{1: 9}), stored},
-		"lower floor":              {stored, at(9, 5, 2, changes.Set{1: 2}), stored},
-		"volatile floor":           {stored, volatile, from(11, at(11, 5, 2, changes.Set{1: 3}))},
-		"other floor":              {stored, at(11, 5, 2, changes.Set{1: 2, 2: 1}), from(11, at(11, 5, 2, changes.Set{1: 3, 2: 1}))},
+		"earlier epoch":            {stored, at(99, 4, 9, changes.VersionVector{1: 9}), stored},
+		"before a loss":            {stored, at(99, 5, 1, changes.VersionVector{1: 9}), stored},
+		"lower floor":              {stored, at(9, 5, 2, changes.VersionVector{1: 2}), stored},
+		"volatile floor":           {stored, volatile, from(11, at(11, 5, 2, changes.VersionVector{1: 3}))},
+		"other floor":              {stored, at(11, 5, 2, changes.VersionVector{1: 2, 2: 1}), from(11, at(11, 5, 2, changes.VersionVector{1: 3, 2: 1}))},
 		"later epoch":              {stored, at(3, 6, 0, nil), from(3, at(10, 6, 0, nil))},
 		"later loss":               {stored, at(12, 5, 3, nil), from(12, at(12, 5, 3, nil))},
 		"the record is lost":       {Manifest{Legacy: true}, stored, from(10, stored)},

@@ -27,7 +27,7 @@ const absent = -1
 func (r Record) Absent() bool { return r.version == absent }
 
 // Path returns the path of the manifest's node.
-func (s Store) Path() string { return coord.FloorPath(s.Type, s.Name) }
+func (s Store) Path() string { return coord.LowWaterMarkPath(s.Type, s.Name) }
 
 // Read returns the present record. It writes nothing.
 func (s Store) Read(ctx context.Context) (Record, error) {

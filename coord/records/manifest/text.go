@@ -9,7 +9,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/format"
 )
 
-// The versions of the format. The floor of release e1f43a6 has none.
+// The versions of the format. The low-water mark of release e1f43a6 has none.
 const (
 	firstVersion = 1
 	// machinesVersion has layouts with machines. Releases before 1.6.0 would send calls to the wrong owners.
@@ -33,8 +33,8 @@ func Parse(text []byte) (Manifest, error) {
 		}
 	}
 	if head.Version == 0 {
-		f, err := changes.ParseFloor(text)
-		return Manifest{Legacy: true, Epoch: Epoch{Number: f.Clears, Config: f.Config}, Floor: f.Changes}, err
+		f, err := changes.ParseLowWaterMark(text)
+		return Manifest{Legacy: true, Epoch: Epoch{Number: f.Epoch, Config: f.Config}, LowWaterMark: f.Changes}, err
 	}
 	if err := format.Check("the cluster's manifest", head.Version, machinesVersion); err != nil {
 		return Manifest{}, err
@@ -50,10 +50,10 @@ func Parse(text []byte) (Manifest, error) {
 // legacy record as release e1f43a6 wrote it.
 func (m Manifest) Text() []byte {
 	if m.Legacy {
-		return m.LegacyFloor().Text()
+		return m.LegacyLowWaterMark().Text()
 	}
-	if m.Floor == nil {
-		m.Floor = changes.Set{}
+	if m.LowWaterMark == nil {
+		m.LowWaterMark = changes.VersionVector{}
 	}
 	m = m.keep(func(string, Member) bool { return true }) // never null
 

@@ -13,10 +13,10 @@ import (
 var examples = []Manifest{
 	{},
 	{Legacy: true},
-	{Legacy: true, Epoch: Epoch{Number: 3, Config: "{}"}, Floor: changes.Set{1: 2}},
+	{Legacy: true, Epoch: Epoch{Number: 3, Config: "{}"}, LowWaterMark: changes.VersionVector{1: 2}},
 	{
 		Cluster: "c", Revision: 4, Epoch: Epoch{Number: 5, Cause: "load", Marker: math.MaxUint64, Parts: true, Config: "{\"<ä>\": 1}\n"},
-		Floor: changes.Set{math.MaxUint64: 1, 2: math.MaxUint64}, Volatile: true, Uncommitted: true, LossAccepted: 6, Roster: members(a, v),
+		LowWaterMark: changes.VersionVector{math.MaxUint64: 1, 2: math.MaxUint64}, Volatile: true, Uncommitted: true, LossAccepted: 6, Roster: members(a, v),
 	},
 }
 
@@ -27,7 +27,7 @@ func TestText(t *testing.T) {
 		if diff := difference(m, got); diff != "" || err != nil {
 			t.Errorf("%s: %v: %s", m.Text(), err, diff)
 		}
-		if _, err := changes.ParseFloor(m.Text()); (err == nil) != m.Legacy {
+		if _, err := changes.ParseLowWaterMark(m.Text()); (err == nil) != m.Legacy {
 			t.Errorf("%s as a floor: %v", m.Text(), err)
 		}
 	}
@@ -39,7 +39,7 @@ func TestParseStoredRecords(t *testing.T) {
 		`{"clears":3,"changes":{"1":2},"config":"{}"}`: examples[2],
 		`{"version":1,"clears":"see epoch","cluster":"c","revision":2,"epoch":{"number":3,"config":"{}"},"floor":{"1":2},
 			"roster":{"a":{"address":"10.0.0.1:1","disk":true}}}`: {
-			Cluster: "c", Revision: 2, Epoch: Epoch{Number: 3, Config: "{}"}, Floor: changes.Set{1: 2}, Roster: members(a),
+			Cluster: "c", Revision: 2, Epoch: Epoch{Number: 3, Config: "{}"}, LowWaterMark: changes.VersionVector{1: 2}, Roster: members(a),
 		},
 	} {
 		got, err := Parse([]byte(text))
@@ -75,7 +75,7 @@ func FuzzParse(f *testing.F) {
 		if diff := difference(m, again); diff != "" || err != nil || !bytes.Equal(m.Text(), again.Text()) {
 			t.Errorf("%s: %v: %s", m.Text(), err, diff)
 		}
-		if _, err := changes.ParseFloor(m.Text()); (err == nil) != m.Legacy {
+		if _, err := changes.ParseLowWaterMark(m.Text()); (err == nil) != m.Legacy {
 			t.Errorf("%s as a floor: %v", m.Text(), err)
 		}
 	})

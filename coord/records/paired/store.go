@@ -40,7 +40,7 @@ func Recorded(ctx context.Context, c coord.Coordinator, pair wanted.Pair) (map[s
 	for _, n := range nodes {
 		var t Tally
 		if json.Unmarshal(n.Data, &t) == nil && t.Trial == pair.Trial {
-			all[t.Run] = t
+			all[t.Incarnation] = t
 		}
 	}
 	return all, err

@@ -14,10 +14,10 @@ import (
 // Tally is what one run of a proxy has counted in a trial. Its arrays are indexed by wanted.Side, so they stay
 // valid through promotions.
 type Tally struct {
-	Trial string   `json:"trial"` // as in wanted.Pair
-	Run   string   `json:"run"`   // random
-	Calls [2]Calls `json:"calls"` // that were copied to each side
-	Pairs Pairs    `json:"pairs"`
+	Trial       string   `json:"trial"` // as in wanted.Pair
+	Incarnation string   `json:"run"`   // random
+	Calls       [2]Calls `json:"calls"` // that were copied to each side
+	Pairs       Pairs    `json:"pairs"`
 }
 
 // Calls counts copies.

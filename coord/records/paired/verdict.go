@@ -23,8 +23,8 @@ type Verdict struct {
 	// Equivalent is set if the whole interval is within the margin. Better is undecided then.
 	Equivalent bool        `json:"no_practical_difference"`
 	Difference *Difference `json:"difference,omitempty"` // nil while there are too few examples
-	Current    Figures     `json:"current"`
-	Challenger Figures     `json:"challenger"`
+	Current    Metrics     `json:"current"`
+	Challenger Metrics     `json:"challenger"`
 	RareLabels []Recall    `json:"rare_labels,omitempty"` // the rarest first
 	Calls                  // that were copied to the challenger
 }
@@ -37,8 +37,8 @@ type Difference struct {
 	High    float64       `json:"high"`
 }
 
-// Figures are the weighted means of one model. They are those of a classifier or of a regression.
-type Figures struct {
+// Metrics are the weighted means of one model. They are those of a classifier or of a regression.
+type Metrics struct {
 	Examples uint64   `json:"examples"`
 	Accuracy *float64 `json:"accuracy,omitempty"`
 	LogLoss  *float64 `json:"log_loss,omitempty"`
@@ -97,7 +97,7 @@ func Decide(t Trial, tallies []Tally) Verdict {
 			c.add(tally.Pairs)
 		}
 	}
-	v.Current, v.Challenger = c.figures(1-t.Challenger), c.figures(t.Challenger)
+	v.Current, v.Challenger = c.metrics(1-t.Challenger), c.metrics(t.Challenger)
 	v.RareLabels = c.rareLabels()
 	if c.total.Examples == 0 && c.judgeSilence(&v) {
 		return v
@@ -139,9 +139,9 @@ func (c *comparison) add(p Pairs) {
 	}
 }
 
-func (c *comparison) figures(side int) Figures {
+func (c *comparison) metrics(side int) Metrics {
 	s, weight := c.total.Sides[side], cmp.Or(c.total.Weight, 1)
-	f := Figures{Examples: c.total.Examples, Unanswered: s.Unanswered}
+	f := Metrics{Examples: c.total.Examples, Unanswered: s.Unanswered}
 	if c.Regression {
 		f.MAE, f.RMSE = new(s.Loss/weight), new(math.Sqrt(s.Squares/weight))
 	} else {

@@ -33,7 +33,7 @@ type Part struct {
 	File   File   `json:"file,omitzero"`
 	Mixes  uint64 `json:"mixes,omitempty"`  // of the server's model in its epoch
 	Layout uint64 `json:"layout,omitempty"` // the ring's version at which the server's layout began
-	// Model is the changes.Model.Name of the server's model, or 0 if that is not known. Servers that could not reach each
+	// Model is the changes.ModelVersion.Name of the server's model, or 0 if that is not known. Servers that could not reach each
 	// other can have the same number of Mixes, but different models.
 	Model uint64 `json:"model,omitempty"`
 	// Numbered is set if the server was called as part of a save of all servers.

@@ -6,10 +6,10 @@ import "time"
 
 // Report is what a server says about its model.
 type Report struct {
-	Run    string `json:"run"` // random, and another one after each start
-	Tally  Tally  `json:"tally"`
-	Epoch  uint64 `json:"epoch"`
-	Config string `json:"config"`
+	Incarnation string `json:"run"` // random, and another one after each start
+	Tally       Tally  `json:"tally"`
+	Epoch       uint64 `json:"epoch"`
+	Config      string `json:"config"`
 	// Fresh is set if the server has begun this run with an empty model and an empty state directory.
 	Fresh bool `json:"fresh,omitempty"`
 	// Examples is nil unless the model counts them.
@@ -39,10 +39,10 @@ func (t Tally) examples(servers uint64) uint64 {
 
 // State is what all servers of a model have reported.
 type State struct {
-	Epoch    uint64           `json:"epoch"`
-	Config   string           `json:"config"`
-	Runs     map[string]Tally `json:"runs"`
-	Examples *uint64          `json:"examples,omitempty"`
+	Epoch        uint64           `json:"epoch"`
+	Config       string           `json:"config"`
+	Incarnations map[string]Tally `json:"runs"`
+	Examples     *uint64          `json:"examples,omitempty"`
 
 	fresh bool
 }
@@ -50,9 +50,9 @@ type State struct {
 // stateOf combines at least one report.
 func stateOf(reports []Report) State {
 	first := reports[0]
-	s := State{Epoch: first.Epoch, Config: first.Config, Runs: map[string]Tally{}, Examples: first.Examples, fresh: first.Epoch == 0}
+	s := State{Epoch: first.Epoch, Config: first.Config, Incarnations: map[string]Tally{}, Examples: first.Examples, fresh: first.Epoch == 0}
 	for _, r := range reports {
-		s.Runs[r.Run], s.fresh = r.Tally, s.fresh && r.Fresh
+		s.Incarnations[r.Incarnation], s.fresh = r.Tally, s.fresh && r.Fresh
 	}
 	return s
 }
@@ -64,8 +64,8 @@ func (s State) changed(last *Entry, certain bool) bool {
 	if last != nil {
 		before = last.State
 	}
-	for run, t := range s.Runs {
-		if t.Changes != before.Runs[run].Changes {
+	for run, t := range s.Incarnations {
+		if t.Changes != before.Incarnations[run].Changes {
 			return true
 		}
 	}
@@ -79,8 +79,8 @@ func (s State) changed(last *Entry, certain bool) bool {
 	case s.Examples != nil && !certain:
 		return *s.Examples != last.Examples
 	}
-	for run := range before.Runs { // a run that has ended may have learned more
-		if _, continues := s.Runs[run]; !continues {
+	for run := range before.Incarnations { // a run that has ended may have learned more
+		if _, continues := s.Incarnations[run]; !continues {
 			return true
 		}
 	}
@@ -100,17 +100,17 @@ func (s State) examples(last *Entry, base uint64) uint64 {
 		}
 	}
 	var now, was Tally
-	for run, t := range s.Runs {
-		now, was = now.plus(t), was.plus(before.Runs[run])
+	for run, t := range s.Incarnations {
+		now, was = now.plus(t), was.plus(before.Incarnations[run])
 	}
-	servers := uint64(len(s.Runs))
+	servers := uint64(len(s.Incarnations))
 	return base + now.examples(servers) - was.examples(servers)
 }
 
-// quality returns the means of the servers' figures, or nil. last is the model's last version, or nil.
+// quality returns the means of the servers' metrics, or nil. last is the model's last version, or nil.
 //
-// An idle server keeps figures of examples that may be days old. So each server counts by its examples since that version.
-// If no server with figures has any, it counts by those of its whole run, and otherwise all count equally.
+// An idle server keeps metrics of examples that may be days old. So each server counts by its examples since that version.
+// If no server with metrics has any, it counts by those of its whole run, and otherwise all count equally.
 func quality(reports []Report, last *Entry) map[string]float64 {
 	var before State
 	if last != nil {
@@ -118,7 +118,7 @@ func quality(reports []Report, last *Entry) map[string]float64 {
 	}
 
 	for _, weight := range []func(Report) uint64{
-		func(r Report) uint64 { return r.Tally.examples(1) - before.Runs[r.Run].examples(1) },
+		func(r Report) uint64 { return r.Tally.examples(1) - before.Incarnations[r.Incarnation].examples(1) },
 		func(r Report) uint64 { return r.Tally.examples(1) },
 		func(Report) uint64 { return 1 },
 	} {
@@ -129,7 +129,7 @@ func quality(reports []Report, last *Entry) map[string]float64 {
 	return nil
 }
 
-// weightedMeans returns the mean of each figure that a report with a weight above 0 has.
+// weightedMeans returns the mean of each metric that a report with a weight above 0 has.
 func weightedMeans(reports []Report, weight func(Report) uint64) map[string]float64 {
 	means, weights := map[string]float64{}, map[string]float64{}
 	for _, r := range reports {

@@ -4,7 +4,7 @@ import "testing"
 
 func TestQualityBesideIdleServers(t *testing.T) {
 	report := func(run string, examples uint64, accuracy float64) Report {
-		return Report{Run: run, Tally: Tally{Single: examples}, Quality: map[string]float64{"accuracy": accuracy}}
+		return Report{Incarnation: run, Tally: Tally{Single: examples}, Quality: map[string]float64{"accuracy": accuracy}}
 	}
 	last := &Entry{State: stateOf([]Report{report("a", 300, 0), report("b", 100, 0)})}
 

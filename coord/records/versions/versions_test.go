@@ -146,7 +146,7 @@ func FuzzParseDuration(f *testing.F) {
 
 func TestChanged(t *testing.T) {
 	run := func(name string, changes uint64) Report {
-		return Report{Run: name, Tally: Tally{Changes: changes, Owned: changes}}
+		return Report{Incarnation: name, Tally: Tally{Changes: changes, Owned: changes}}
 	}
 	counting := func(r Report, n uint64) Report { r.Examples = &n; return r }
 	last := &Entry{Version: Version{Examples: 10}, State: stateOf([]Report{run("a", 4), run("b", 4)})}
@@ -166,7 +166,7 @@ func TestChanged(t *testing.T) {
 		{"restarted", last, []Report{run("c", 0), run("b", 4)}, true, true, 10},
 		{"restarted with the same count", last, []Report{counting(run("c", 0), 10)}, false, true, 10},
 		{"restarted with another count", last, []Report{counting(run("c", 0), 11)}, true, true, 11},
-		{"replaced", last, []Report{{Run: "a", Epoch: 1, Tally: run("a", 4).Tally}, run("b", 4)}, true, true, 7},
+		{"replaced", last, []Report{{Incarnation: "a", Epoch: 1, Tally: run("a", 4).Tally}, run("b", 4)}, true, true, 7},
 	} {
 		s := stateOf(c.now)
 		if s.changed(c.last, false) != c.changed || s.changed(c.last, true) != c.surely || s.examples(c.last, 7) != c.examples {
@@ -222,7 +222,7 @@ func TestStoredEntry(t *testing.T) {
 		t.Fatalf("%+v, %v, %v", r, err, failed)
 	}
 	e, _ := Find(s.List("model"), 3)
-	if !e.Time.Equal(start) || e.Examples != 2 || e.Cause != Clear || e.Quality["accuracy"] != 0.5 || e.State.Config != "{}" || e.State.Runs["A"].Single != 3 {
+	if !e.Time.Equal(start) || e.Examples != 2 || e.Cause != Clear || e.Quality["accuracy"] != 0.5 || e.State.Config != "{}" || e.State.Incarnations["A"].Single != 3 {
 		t.Errorf("the entry is %+v", e)
 	}
 	if err := os.WriteFile(s.policyFile(), []byte(`{"format":2}`), 0o600); err != nil {

@@ -108,7 +108,7 @@ func TestDrainStalled(t *testing.T) {
 		c := service.Open()
 		t.Cleanup(func() { c.Close() })
 		succeed(t, coord.Prepare(ctx, c, "stat", "m"))
-		_, err := c.Create(ctx, coord.FloorPath("stat", "m"), test.roster.Text(), coord.Persistent)
+		_, err := c.Create(ctx, coord.LowWaterMarkPath("stat", "m"), test.roster.Text(), coord.Persistent)
 		succeed(t, err)
 
 		r := Record{
@@ -174,7 +174,7 @@ func TestDrainedMachineHasNoData(t *testing.T) {
 		}
 		roster := manifest.Manifest{}.Admit(manifest.Server{ID: "member", Disk: true}, nil)
 		succeed(t, coord.Prepare(ctx, c, "stat", "m"))
-		for path, text := range map[string][]byte{Path: record.Text(), coord.FloorPath("stat", "m"): roster.Text()} {
+		for path, text := range map[string][]byte{Path: record.Text(), coord.LowWaterMarkPath("stat", "m"): roster.Text()} {
 			_, err := c.Create(ctx, path, text, coord.Persistent)
 			succeed(t, err)
 		}

@@ -12,7 +12,7 @@ import (
 
 func TestDispensable(t *testing.T) {
 	updates := func(epoch, n uint64) *health.Updates {
-		return &health.Updates{Epoch: epoch, Changes: changes.Set{7: n}}
+		return &health.Updates{Epoch: epoch, Changes: changes.VersionVector{7: n}}
 	}
 	for name, test := range map[string]struct {
 		member              bool

@@ -230,7 +230,7 @@ func Processes(ctx context.Context, c coord.Coordinator) ([]activity.Process, er
 	if err != nil {
 		return nil, err
 	}
-	tree, err := coord.Snapshot(ctx, c, nil, []string{coord.Actors, coord.Proxies, coord.Supervisors})
+	tree, err := coord.Snapshot(ctx, c, nil, []string{coord.Models, coord.Proxies, coord.Supervisors})
 	if err != nil {
 		return nil, err
 	}

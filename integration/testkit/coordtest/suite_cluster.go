@@ -292,7 +292,7 @@ func testConfigStore(t *testing.T, e *env) {
 	fails(coord.WriteConfig(e.ctx(), c, e.name, "c", text), "any server is running: "+e.name+", c")
 	fails(coord.DeleteConfig(e.ctx(), c, e.name, "c"), "any server is running: "+e.name+", c")
 	e.check(server.Delete(e.ctx(), node))
-	floor := e.create(server, coord.FloorPath(e.name, "c"), "{}", coord.Persistent)
+	floor := e.create(server, coord.LowWaterMarkPath(e.name, "c"), "{}", coord.Persistent)
 	e.check(coord.DeleteConfig(e.ctx(), c, e.name, "c"))
 	if e.exists(c, path) || e.exists(c, floor) {
 		t.Error("the config or the floor is there after the config was deleted")

@@ -21,19 +21,19 @@ import (
 type Cluster struct {
 	Engines []engine.Engine
 
-	// Homes returns the numbers of all nodes in the order of the ring for a
+	// RingOrder returns the numbers of all servers in the order of the ring for a
 	// key. It must be the same for as long as Generation is not changed.
-	Homes func(key string) []int
+	RingOrder func(key string) []int
 	// Ring is the generation of the ring, first 1.
 	Ring atomic.Uint64
-	// Passed is the time that has passed for all nodes, in nanoseconds.
+	// Passed is the time that has passed for all servers, in nanoseconds.
 	Passed atomic.Int64
-	// Fault, if set, is called before a node calls another one, and again
+	// Fault, if set, is called before a server calls another one, and again
 	// before it receives the result. If it returns an error, the call fails
 	// with it.
 	Fault func(c PeerCall) error
 	// Alone is set if there are no concurrent calls. The test then fails if a
-	// node calls another one while its model is locked.
+	// server calls another one while its model is locked.
 	Alone bool
 
 	t       testing.TB
@@ -45,7 +45,7 @@ type Cluster struct {
 	alone   *alone // set by Repeat
 }
 
-// PeerCall is a call between two nodes of a Cluster.
+// PeerCall is a call between two servers of a Cluster.
 type PeerCall struct {
 	From, To int
 	Method   string
@@ -93,7 +93,7 @@ func (c *Cluster) env(i int) engine.Env {
 // ResetIDs makes generated ids begin at 1 again, as after the loss of the coordination tree.
 func (c *Cluster) ResetIDs() { c.lastID.Store(0) }
 
-// Caller returns a Caller for the i-th node. Calls lock the model in the mode
+// Caller returns a Caller for the i-th server. Calls lock the model in the mode
 // that the service table declares.
 func (c *Cluster) Caller(i int) Caller {
 	return func(method string, params []byte) ([]byte, error) {
@@ -139,13 +139,13 @@ func (c *Cluster) execute(ctx context.Context, i int, method string, params []by
 	return call.Out, nil
 }
 
-// peersOf implements engine.Peers for one node of the Cluster.
+// peersOf implements engine.Peers for one server of the Cluster.
 type peersOf struct {
 	*Cluster
 	self int
 }
 
-// NextID skips the ids below floor, as a new era does for all nodes.
+// NextID skips the ids below floor, as a new era does for all servers.
 func (p peersOf) NextID(_ context.Context, floor uint64) (uint64, error) {
 	id := p.lastID.Add(1)
 	if id < floor {
@@ -155,7 +155,7 @@ func (p peersOf) NextID(_ context.Context, floor uint64) (uint64, error) {
 }
 
 func (p peersOf) Owners(_ context.Context, key []byte, n int) ([]engine.Peer, error) {
-	homes := p.Homes(string(key))
+	homes := p.RingOrder(string(key))
 	if len(homes) == 0 {
 		return nil, errors.New("no server found in cht: test")
 	}
@@ -169,7 +169,7 @@ func (p peersOf) Owners(_ context.Context, key []byte, n int) ([]engine.Peer, er
 }
 
 func (p peersOf) Owns(key []byte, n int) bool {
-	homes := p.Homes(string(key))
+	homes := p.RingOrder(string(key))
 	return slices.Contains(homes[:min(n, len(homes))], p.self)
 }
 

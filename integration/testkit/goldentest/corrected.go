@@ -2,7 +2,7 @@ package goldentest
 
 // Comparable returns the calls of a recording up to a wrong result of the original
 // that affects all others, as docs/differences.md describes. Only engines for a
-// cluster with nodes of the original, as Env describes it, repeat most of these.
+// cluster with servers of the original, as Env describes it, repeat most of these.
 func (x *Transcript) Comparable() []Call {
 	if n, ok := corrected[x.Name]; ok {
 		return x.Calls[:n]

@@ -42,7 +42,7 @@ func InProcess(e engine.Engine) Caller {
 	}
 }
 
-// Direct returns a function that calls one of an engine's handlers like a node,
+// Direct returns a function that calls one of an engine's handlers like a server,
 // for benchmarks. It reuses its memory, so the result is only valid until the
 // next call.
 func Direct(e engine.Engine, method string) func(params []byte) ([]byte, error) {

@@ -14,7 +14,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/service"
 )
 
-// changes records the changes of a node.
+// changes records the changes of a server.
 type changes struct {
 	calls atomic.Uint64
 	mu    sync.Mutex
@@ -32,9 +32,9 @@ func (r *changes) Changed(c engine.Change) {
 // Between implements engine.Recorder.
 func (r *changes) Between() {}
 
-// Repeat repeats all changes that calls have made to the i-th node, on a new engine, and returns
-// that. It reports an error if the engine calls another node meanwhile.
-func (c *Cluster) Repeat(t testing.TB, i int) engine.Engine {
+// Replay repeats all changes that calls have made to the i-th server, on a new engine, and returns
+// that. It reports an error if the engine calls another server meanwhile.
+func (c *Cluster) Replay(t testing.TB, i int) engine.Engine {
 	t.Helper()
 	env, peers := c.env(i), &alone{}
 	env.Peers = peers
@@ -47,7 +47,7 @@ func (c *Cluster) Repeat(t testing.TB, i int) engine.Engine {
 		t.Fatal(err)
 	}
 	peers.t, c.alone = t, peers
-	c.RepeatOn(t, i, e)
+	c.ReplayOn(t, i, e)
 	return e
 }
 
@@ -59,8 +59,8 @@ func (c *Cluster) Checkpoint() {
 	}
 }
 
-// RepeatOn is like Repeat for an engine that exists.
-func (c *Cluster) RepeatOn(t testing.TB, i int, e engine.Engine) {
+// ReplayOn is like Repeat for an engine that exists.
+func (c *Cluster) ReplayOn(t testing.TB, i int, e engine.Engine) {
 	t.Helper()
 	handlers := e.Handlers()
 	var model sync.RWMutex
@@ -83,7 +83,7 @@ func (c *Cluster) RepeatOn(t testing.TB, i int, e engine.Engine) {
 		}
 		call := engine.Call{Context: context.Background()}
 		call.Begin(&model, m.Lock)
-		call.Repeat(change)
+		call.Replay(change)
 		handlers[change.Method](&call) //nolint:errcheck // calls that failed do so again
 		call.Unlock()
 	}
@@ -183,12 +183,12 @@ func (a *alone) Call(_ context.Context, _ engine.Peer, method string, _ ...[]byt
 	return nil, errAlone
 }
 
-// Return calls the method of the i-th engine for servers that return to the cluster.
-func (c *Cluster) Return(i int) error {
+// Rejoin calls the method of the i-th engine for servers that return to the cluster.
+func (c *Cluster) Rejoin(i int) error {
 	m := c.members[i]
 	call := engine.Call{Context: context.Background()}
 	call.Begin(&m.model, service.None)
 	call.Record(&m.changes, "", m.changes.calls.Add(1))
 	defer call.Recorded()
-	return c.Engines[i].(engine.Returner).Return(&call)
+	return c.Engines[i].(engine.Rejoiner).Rejoin(&call)
 }

@@ -30,22 +30,22 @@ type Suite struct {
 	// ModelOrder and DiffOrder determine in which respects the order of lists
 	// in packed models and diffs may differ.
 	ModelOrder, DiffOrder Order
-	// Joined is set if the recorded nodes had mixed once per node before they
-	// were trained, as nodes do when they join.
+	// Joined is set if the recorded servers had mixed once per server before they
+	// were trained, as servers do when they join.
 	Joined bool
-	// Homes is set for engines that call other nodes. It returns the order of
-	// nodes for a key on the ring of a recorded MIX.
-	Homes func(name, key string) []int
-	// Named contains the names of the nodes of a recorded MIX, for engines that
+	// RingOrder is set for engines that call other servers. It returns the order of
+	// servers for a key on the ring of a recorded MIX.
+	RingOrder func(name, key string) []int
+	// Named contains the names of the servers of a recorded MIX, for engines that
 	// share their name.
 	Named []string
-	// Owners is set if rows contain the names of the nodes that have written
-	// them. Nodes then have the recorded names.
+	// Owners is set if rows contain the names of the servers that have written
+	// them. Servers then have the recorded names.
 	Owners bool
-	// Repeat, if set, is called before an engine is trained like a recorded
+	// Replay, if set, is called before an engine is trained like a recorded
 	// one, with the recorded model or diff. It is for engines that store random
 	// values, which it can make them reuse.
-	Repeat func(t *testing.T, e engine.Engine, outcome []byte)
+	Replay func(t *testing.T, e engine.Engine, outcome []byte)
 	// Prepare, if set, modifies packed values before they are compared with
 	// recorded ones, some parts of which are unpredictable.
 	Prepare func(packed Value) Value
@@ -54,11 +54,11 @@ type Suite struct {
 	AskOnly func(name string) bool
 }
 
-// Env returns an environment for engines in tests: a node with a fixed name and
+// Env returns an environment for engines in tests: a server with a fixed name and
 // a fixed time.
 func Env(cluster bool) engine.Env {
 	return engine.Env{
-		ID: "127.0.0.1_9199", Cluster: cluster, Foreign: true, Log: slog.New(slog.DiscardHandler),
+		ID: "127.0.0.1_9199", Cluster: cluster, CompatibilityMode: true, Log: slog.New(slog.DiscardHandler),
 		Now: func() time.Time { return time.Unix(1500000000, 0) },
 	}
 }
@@ -170,7 +170,7 @@ func (s Suite) transcripts(t *testing.T, cluster bool) {
 }
 
 // models tests recorded models: it loads them, trains an engine with the
-// recorded calls and compares its packed model, and loads that into a node of a
+// recorded calls and compares its packed model, and loads that into a server of a
 // cluster.
 func (s Suite) models(t *testing.T) {
 	for _, path := range s.glob(t, "models", ".model.json") {
@@ -185,8 +185,8 @@ func (s Suite) models(t *testing.T) {
 			Replay(t, x.AskedAfterLoad, InProcess(e), o)
 
 			again := Build(t, s.Factory, string(x.ConfigText), s.env(false, x.Model))
-			if s.Repeat != nil {
-				s.Repeat(t, again, x.Model)
+			if s.Replay != nil {
+				s.Replay(t, again, x.Model)
 			}
 			Replay(t, x.Fed, InProcess(again), o)
 			if s.AskOnly == nil || !s.AskOnly(x.Name) {
@@ -217,8 +217,8 @@ func (s Suite) mixes(t *testing.T) {
 				}
 			}
 			for i, n := range x.Nodes {
-				if s.Repeat != nil {
-					s.Repeat(t, engines[i], n.Diff)
+				if s.Replay != nil {
+					s.Replay(t, engines[i], n.Diff)
 				}
 				Replay(t, n.Fed, callers[i], o)
 				Replay(t, n.Before, callers[i], o)
@@ -235,12 +235,12 @@ func (s Suite) mixes(t *testing.T) {
 	}
 }
 
-// nodes builds the engines of a recorded MIX and their Callers.
+// servers builds the engines of a recorded MIX and their Callers.
 func (s Suite) nodes(t *testing.T, x *MixCase) (engines []engine.Engine, callers []Caller) {
 	t.Helper()
-	if s.Homes != nil {
+	if s.RingOrder != nil {
 		c := NewCluster(t, s.Factory, s.Engine, string(x.Config), len(x.Nodes))
-		c.Homes = func(key string) []int { return s.Homes(x.Name, key) }
+		c.RingOrder = func(key string) []int { return s.RingOrder(x.Name, key) }
 		for i := range x.Nodes {
 			callers = append(callers, c.Caller(i))
 		}
@@ -257,10 +257,10 @@ func (s Suite) nodes(t *testing.T, x *MixCase) (engines []engine.Engine, callers
 	return engines, callers
 }
 
-// owner matches the name of a recorded node in rows.
+// owner matches the name of a recorded server in rows.
 var owner = regexp.MustCompile(`127\.0\.0\.1_[0-9]+`)
 
-// env is like Env for a node whose name is in its packed model.
+// env is like Env for a server whose name is in its packed model.
 func (s Suite) env(cluster bool, packed []byte) engine.Env {
 	env := Env(cluster)
 	if name := owner.Find(packed); s.Owners && name != nil {

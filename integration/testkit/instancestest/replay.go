@@ -23,9 +23,9 @@ func Config(method, members, converter string) string {
 	return fmt.Sprintf(`{"method":%q,"parameter":{%s},"converter":%s}`, method, members, converter)
 }
 
-// Repeat makes instances generate the same ids as in a recorded model or diff,
+// Replay makes instances generate the same ids as in a recorded model or diff,
 // in the same order.
-func Repeat(t *testing.T, x *instances.Instances, outcome []byte) {
+func Replay(t *testing.T, x *instances.Instances, outcome []byte) {
 	t.Helper()
 	x.DrawFrom(&script{ids: recordedIDs(t, outcome)})
 }

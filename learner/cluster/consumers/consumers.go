@@ -24,12 +24,12 @@ import (
 
 // Server is what a Service needs of its server.
 type Server struct {
-	ID      string // the server's address, as in the results of broadcasts
-	Run     string // a random text that no other process has
-	Model   *replica.Replica
-	Stored  *positioned.Engine // has the positions of Model
-	Journal *durable.Store     // nil without a state directory
-	Cluster *Cluster           // nil for a standalone server
+	ID          string // the server's address, as in the results of broadcasts
+	Incarnation string // a random text that no other process has
+	Model       *replica.Replica
+	Stored      *positioned.Engine // has the positions of Model
+	Journal     *durable.Store     // nil without a state directory
+	Cluster     *Cluster           // nil for a standalone server
 }
 
 // Cluster is what a Service needs of its server's cluster.
@@ -86,7 +86,7 @@ func (s *Service) learnedPositions() positions.Map {
 	if s.server.Journal == nil {
 		return s.server.Stored.Positions
 	}
-	held := s.server.Journal.HeldPositions(s.server.Model.Version().Clears)
+	held := s.server.Journal.HeldPositions(s.server.Model.Version().Epoch)
 	if held == nil {
 		return s.server.Stored.Positions
 	}

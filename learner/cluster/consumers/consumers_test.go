@@ -37,7 +37,7 @@ var (
 // rig is a service whose examples are the offsets of their records.
 type rig struct {
 	*Service
-	version changes.Model
+	version changes.ModelVersion
 	learned []int64
 	calls   int // of the engine
 	// beforeExample is called while the model is unlocked. Its error ends the call.
@@ -47,7 +47,7 @@ type rig struct {
 func newRig(run string, cluster *Cluster) *rig {
 	r := &rig{beforeExample: func(int64) error { return nil }}
 	stored := positioned.Wrap(emptyEngine{})
-	r.Service = New(Server{ID: "server", Run: run, Model: replica.New(stored, new(sync.RWMutex), &r.version), Stored: stored, Cluster: cluster})
+	r.Service = New(Server{ID: "server", Incarnation: run, Model: replica.New(stored, new(sync.RWMutex), &r.version), Stored: stored, Cluster: cluster})
 	return r
 }
 
@@ -175,7 +175,7 @@ func TestOutdatedRequestsAreRefused(t *testing.T) {
 	}
 	r.mustTrain(t, epoch, 2, 3)
 
-	r.version.Clears++
+	r.version.Epoch++
 	if err := r.train(epoch, 3, 4); !errors.Is(err, errMoved) {
 		t.Errorf("a call from before a clear returned %v, want %v", err, errMoved)
 	}
@@ -207,7 +207,7 @@ func TestFailedCallAdvancesPastItsLearnedExamples(t *testing.T) {
 func TestModelThatIsReplacedDuringACallKeepsItsPositions(t *testing.T) {
 	r := newRig("run", nil)
 	r.beforeExample = func(int64) error {
-		r.version.Clears++
+		r.version.Epoch++
 		return nil
 	}
 	r.mustTrain(t, r.epoch(), 0, 1)

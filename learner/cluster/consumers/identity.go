@@ -27,7 +27,7 @@ func (s *Service) IdentifyDirectory(state string) {
 	path := filepath.Join(state, identityFile)
 	text, err := os.ReadFile(path)
 	if errors.Is(err, os.ErrNotExist) {
-		text = []byte(s.server.Run)
+		text = []byte(s.server.Incarnation)
 		err = files.Replace(path, text)
 	}
 
@@ -42,7 +42,7 @@ func (s *Service) IdentifyDirectory(state string) {
 func (s *Service) identity(ctx context.Context) (uint64, error) {
 	switch c := s.server.Cluster; {
 	case c == nil:
-		return digest(cmp.Or(s.directoryID, s.server.Run)), nil
+		return digest(cmp.Or(s.directoryID, s.server.Incarnation)), nil
 	case c.Certs != nil && c.Wanted != "": // the cluster of a wanted model changes with a promotion
 		return digest(c.Certs.Cluster(), c.Member.Store.Type, c.Wanted), nil
 	}
@@ -75,14 +75,14 @@ func (s *Service) readClusterID(ctx context.Context) (string, error) {
 
 // epoch returns positions.State.Epoch. The model is locked for reading.
 func (s *Service) epoch() uint64 {
-	clears := s.server.Model.Version().Clears
+	epoch := s.server.Model.Version().Epoch
 	switch c := s.server.Cluster; {
 	case c == nil:
-		return digest(s.server.Run, clears)
+		return digest(s.server.Incarnation, epoch)
 	case c.Member.Epochs:
-		return digest(c.Member.Service(), clears)
+		return digest(c.Member.Service(), epoch)
 	case c.Linear:
-		return digest(c.Member.Store.Name, clears)
+		return digest(c.Member.Store.Name, epoch)
 	}
 	return 0
 }

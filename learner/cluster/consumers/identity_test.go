@@ -107,7 +107,7 @@ func TestIdentityOfACluster(t *testing.T) {
 			if got := stranger.state(t); got.Model == own.Model || epochs && got.Epoch == own.Epoch {
 				t.Errorf("epochs=%t: two clusters report %+v and %+v, want them to differ", epochs, own, got)
 			}
-			r.version.Clears++
+			r.version.Epoch++
 			if got := r.state(t); got.Model != own.Model || got.Epoch == own.Epoch {
 				t.Errorf("epochs=%t: a clear has changed %+v to %+v, want the same model in another epoch", epochs, own, got)
 			}

@@ -86,8 +86,8 @@ func (h *Handover) Execute(ctx context.Context, c *Call, do func() error) error 
 		return err
 	}
 
-	// The update may have failed only here, for example because this server lacks the node that is to be changed.
-	// If the key has moved during the call, the engine has not fetched that node from the other owners.
+	// The update may have failed only here, for example because this server lacks the server that is to be changed.
+	// If the key has moved during the call, the engine has not fetched that server from the other owners.
 	if !complete() || moved(p, h.Member.Placement()) {
 		return refusal("it may lack data of the key: " + err.Error())
 	}

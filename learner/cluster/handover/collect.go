@@ -76,7 +76,7 @@ func (d *driver) collect(ctx context.Context, registered manifest.Servers, retur
 		err = fmt.Errorf("%w: %w", errBehind, err)
 	} else if err == nil || returning {
 		x.releasing = x.releasing && err == nil
-		if failed := d.compare(ctx, x); failed != nil && len(x.members) > 1 {
+		if failed := d.reconcile(ctx, x); failed != nil && len(x.members) > 1 {
 			err = fmt.Errorf("%w: %w", errBehind, failed)
 		} else {
 			err = errors.Join(err, failed)
@@ -91,7 +91,7 @@ func (d *driver) collect(ctx context.Context, registered manifest.Servers, retur
 	}
 	if d.attempted != version && len(x.members) > 1 {
 		d.repeats = nil
-		for _, pause := range repeatPauses {
+		for _, pause := range retryPauses {
 			d.repeats = append(d.repeats, time.Now().Add(pause))
 		}
 	}
@@ -110,10 +110,10 @@ func (d *driver) collect(ctx context.Context, registered manifest.Servers, retur
 	})
 }
 
-// repeatPauses is when an owner compares again. MIX carries the index of rows, and can overrule a
+// retryPauses is when an owner compares again. MIX carries the index of rows, and can overrule a
 // comparison with an earlier change that a server shares late. And a process that has bypassed the owner
 // just after its return may have ended before it could report that.
-var repeatPauses = []time.Duration{2 * time.Second, 10 * time.Second, time.Minute}
+var retryPauses = []time.Duration{2 * time.Second, 10 * time.Second, time.Minute}
 
 // moved reports whether keys may have other owners or other data than before.
 func moved(before, now *manifest.Placement) bool {
@@ -144,8 +144,8 @@ func (d *driver) begin(ctx context.Context, x *pass) (_ context.Context, end fun
 // reportPeriod is the time between lines in the log about the progress.
 const reportPeriod = 5 * time.Second
 
-// compare runs the engine's comparison, and logs the progress if the server has gained keys.
-func (d *driver) compare(ctx context.Context, x *pass) error {
+// reconcile runs the engine's comparison, and logs the progress if the server has gained keys.
+func (d *driver) reconcile(ctx context.Context, x *pass) error {
 	d.collecting.Store(true)
 	defer d.collecting.Store(false)
 	if len(x.members) < 2 || x.Ring.Progress[d.id].Collected >= x.Ring.Layout().Since {

@@ -16,7 +16,7 @@ func TestComparisonsEnd(t *testing.T) {
 		r.start()
 		for version := 1; version <= 2; version++ {
 			r.pass(5 * time.Minute)
-			if got, want := len(r.comparisons()), version*(1+len(repeatPauses)); got != want {
+			if got, want := len(r.comparisons()), version*(1+len(retryPauses)); got != want {
 				r.Fatalf("%d comparisons in %d versions, want %d", got, version, want)
 			}
 			r.change(manifest.Manifest.Renew)

@@ -55,7 +55,7 @@ func TestComparisonsWhileAMemberIsAway(t *testing.T) {
 	inRing(t, 2, func(r *ring) {
 		r.unregister(peerB)
 		r.start()
-		for i, pause := range slices.Concat([]time.Duration{0}, repeatPauses) {
+		for i, pause := range slices.Concat([]time.Duration{0}, retryPauses) {
 			r.pass(pause)
 			r.signal()
 			synctest.Wait()

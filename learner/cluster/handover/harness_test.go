@@ -58,7 +58,7 @@ func inRing(t *testing.T, copies int, test func(*ring)) {
 		r.self = m.Server()
 		r.Handover = New(Server{
 			Member: m, Life: lifecycle.New(), Copies: copies, Conditional: func(method string) bool { return method == "remove_node" },
-			Compare: r.compare, Call: r.answer, Probe: r.answer, Log: log,
+			Compare: r.reconcile, Call: r.answer, Probe: r.answer, Log: log,
 			Empty: func() bool { return true },
 			Epoch: func() uint64 { return 0 },
 			Ready: func() {},
@@ -135,7 +135,7 @@ func (r *ring) pass(d time.Duration) {
 	synctest.Wait()
 }
 
-func (r *ring) compare(ctx context.Context) error {
+func (r *ring) reconcile(ctx context.Context) error {
 	if r.compareFails.Load() {
 		return errors.New("the comparison fails")
 	}

@@ -15,8 +15,8 @@ import (
 // which a server removes as soon as it begins to stop.
 //
 // An owner that returns creates its ring nodes, begins a version, and collects only the updates from
-// before that version. A view may learn of the nodes later than the server learns of the version, so
-// an owner counts as away only after the nodes were read under that version.
+// before that version. A view may learn of the servers later than the server learns of the version, so
+// an owner counts as away only after the servers were read under that version.
 type running struct {
 	mu      wait.Mutex
 	view    *coord.Ring

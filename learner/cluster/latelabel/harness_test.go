@@ -26,7 +26,7 @@ const timeout = 10 * time.Second
 
 var discard = slog.New(slog.DiscardHandler)
 
-// node is a serving server of the cluster "m". Its model only notes what it learns.
+// server is a serving server of the cluster "m". Its model only notes what it learns.
 type node struct {
 	*testing.T
 	*Service

@@ -19,7 +19,7 @@ import (
 
 // A call that changes what all servers have, such as their arms or labels, travels with a commit.
 // Every member executes it right after the result of the MIX, which has all earlier updates, so no
-// replay can undo it. A server that has missed it is below the floor, and adopts a model.
+// replay can undo it. A server that has missed it is below the low-water mark, and adopts a model.
 
 const (
 	// broadcastBytes bounds the arguments of the calls that share a commit, unless there is only one.

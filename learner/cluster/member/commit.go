@@ -16,11 +16,11 @@ import (
 
 // committer makes commits; see membership.Commit.
 type committer struct {
-	*node
-	run        uint64 // of the markers
-	markers    uint64 // guarded by the master lock
-	broadcasts broadcasts
-	next       atomic.Pointer[time.Time] // before which a failed commit is not retried
+	*base
+	incarnation uint64 // of the markers
+	markers     uint64 // guarded by the master lock
+	broadcasts  broadcasts
+	next        atomic.Pointer[time.Time] // before which a failed commit is not retried
 }
 
 // commitPause is the time between attempts to make a commit that no call waits for.
@@ -31,7 +31,7 @@ func (c *committer) commit(ctx context.Context, leave bool) error {
 	c.markers++
 	var calls []engine.Change
 	r, err := c.Mix(ctx, func(r Round) []engine.Change {
-		r.Result.Changes, calls = r.Result.Changes.Union(changes.Set{c.run: c.markers}), c.passengers(r)
+		r.Result.Changes, calls = r.Result.Changes.Union(changes.VersionVector{c.incarnation: c.markers}), c.passengers(r)
 		return calls
 	})
 	if err != nil {
@@ -47,7 +47,7 @@ func (c *committer) commit(ctx context.Context, leave bool) error {
 	commit := membership.Commit{Manifest: r.record.Manifest, Master: c.Member.Server(), From: r.From, Result: r.Result.Changes, Leave: leave}
 	members, err := commit.Members(registered)
 	if err == nil {
-		err = c.receipts(ctx, members, r.Result.Model)
+		err = c.receipts(ctx, members, r.Result.ModelVersion)
 	}
 	if err != nil {
 		return err
@@ -66,7 +66,7 @@ func (c *committer) commit(ctx context.Context, leave bool) error {
 	return err
 }
 
-// committed reports whether the floor demands all updates of this server already.
+// committed reports whether the low-water mark demands all updates of this server already.
 func (c *committer) committed(now manifest.Manifest) bool {
 	if c.Disk == nil {
 		return false
@@ -77,7 +77,7 @@ func (c *committer) committed(now manifest.Manifest) bool {
 }
 
 // receipts returns nil when all members have confirmed that they would restore a model.
-func (c *committer) receipts(ctx context.Context, members manifest.Servers, want changes.Model) error {
+func (c *committer) receipts(ctx context.Context, members manifest.Servers, want changes.ModelVersion) error {
 	call, hangUp := c.Dial()
 	defer hangUp()
 	errs := make([]error, len(members))

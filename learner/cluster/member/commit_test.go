@@ -36,7 +36,7 @@ func TestCommit(t *testing.T) {
 		{"fails if the manifest changes", func(r *rig) { r.client.beforeWrite = func() { r.enroll(peer) } }, failurePause},
 	} {
 		simulate(t, tc.name, func(t *testing.T, r *rig) {
-			r.disk = fakeDisk{imported: true, updates: changes.Set{ownRun: 5}}
+			r.disk = fakeDisk{imported: true, updates: changes.VersionVector{ownRun: 5}}
 			r.start(peer)
 			tc.setUp(r)
 			r.Protocol.Commit(r.ctx)
@@ -45,11 +45,11 @@ func TestCommit(t *testing.T) {
 			}
 
 			if tc.retry == 0 {
-				r.expectFloor("after the commit", 5)
+				r.expectLowWaterMark("after the commit", 5)
 				r.expectEvents("mix, call sync_model, call sync_model", "")
 				return
 			}
-			r.expectFloor("after the failure", 0)
+			r.expectLowWaterMark("after the failure", 0)
 			time.Sleep(tc.retry)
 			if !r.Protocol.CommitDue() {
 				t.Errorf("no commit is due after %v", tc.retry)
@@ -63,7 +63,7 @@ func TestCommit(t *testing.T) {
 			before := r.version
 			r.Protocol.Commit(r.ctx)
 			if now := r.stored(); now.Admits(before) || !now.Admits(r.version) {
-				t.Errorf("after commit %d, the floor is %v, want it above %v and at %v", i, now.Floor, before.Changes, r.version.Changes)
+				t.Errorf("after commit %d, the floor is %v, want it above %v and at %v", i, now.LowWaterMark, before.Changes, r.version.Changes)
 			}
 		}
 	})
@@ -118,7 +118,7 @@ func TestBroadcast(t *testing.T) {
 			if err == nil && string(result) != "set_label" {
 				t.Errorf("the result is %q, want that of the call", result)
 			}
-			if err == nil && len(r.stored().Floor) == 0 {
+			if err == nil && len(r.stored().LowWaterMark) == 0 {
 				t.Error("the call has succeeded, but models without it are still admissible")
 			}
 			if errors.Is(err, ErrNotBroadcast) {
@@ -194,7 +194,7 @@ func TestLeave(t *testing.T) {
 	} {
 		simulate(t, tc.name, func(t *testing.T, r *rig) {
 			log := r.captureLog()
-			r.disk.updates = changes.Set{ownRun: 5}
+			r.disk.updates = changes.VersionVector{ownRun: 5}
 			r.start(tc.peers...)
 			if tc.setUp != nil {
 				tc.setUp(r)
@@ -215,7 +215,7 @@ func TestLeave(t *testing.T) {
 
 	simulate(t, "keeps the directory of a server that was removed", func(t *testing.T, r *rig) {
 		log := r.captureLog()
-		r.disk.updates = changes.Set{ownRun: 5}
+		r.disk.updates = changes.VersionVector{ownRun: 5}
 		r.start(peer)
 		r.forgetSelf()
 		r.leave(nil)
@@ -227,7 +227,7 @@ func TestLeave(t *testing.T) {
 	simulate(t, "leaves the floor if that demands all updates", func(t *testing.T, r *rig) {
 		r.start(peer)
 		r.leave(nil)
-		if now := r.stored(); now.Has(r.id()) || len(now.Floor) != 0 {
+		if now := r.stored(); now.Has(r.id()) || len(now.LowWaterMark) != 0 {
 			t.Errorf("the manifest is %s, want neither the server nor a floor", now.Text())
 		}
 	})
@@ -236,7 +236,7 @@ func TestLeave(t *testing.T) {
 		r.useNoDisk()
 		r.start(peer)
 		r.leave(nil)
-		if now := r.stored(); now.Has(r.id()) || len(now.Floor) == 0 {
+		if now := r.stored(); now.Has(r.id()) || len(now.LowWaterMark) == 0 {
 			t.Errorf("the manifest is %s, want a floor, and a roster without the server", now.Text())
 		}
 	})
@@ -265,7 +265,7 @@ func TestLeave(t *testing.T) {
 		r.start(peer)
 		r.Protocol.(managed).broadcasts.add(engine.Change{Method: "set_label"})
 		r.leave(nil)
-		if len(r.stored().Floor) == 0 {
+		if len(r.stored().LowWaterMark) == 0 {
 			t.Error("models without the call are still admissible")
 		}
 	})
@@ -337,14 +337,14 @@ func TestLeaveIsRetried(t *testing.T) {
 		{"sooner after a conflict", func(r *rig) { r.client.beforeWrite = func() { r.enroll(peer) } }, false},
 	} {
 		simulate(t, tc.name, func(t *testing.T, r *rig) {
-			r.disk.updates = changes.Set{ownRun: 5}
+			r.disk.updates = changes.VersionVector{ownRun: 5}
 			r.start(peer)
 			tc.setUp(r)
 			if waited := r.leave(nil); (waited >= failurePause) != tc.slow {
 				t.Errorf("Leave has taken %v, want a pause of %v: %t", waited, failurePause, tc.slow)
 			}
 
-			r.expectFloor("after Leave", 5)
+			r.expectLowWaterMark("after Leave", 5)
 			if r.stored().Has(r.id()) {
 				t.Error("the server is still in the roster")
 			}

@@ -25,7 +25,7 @@ import (
 // replacer begins epochs. Proxies send clear and load to all servers, so a call also succeeds if
 // another one has begun the same epoch since it arrived.
 type replacer struct {
-	*node
+	*base
 	follower  *follower
 	committer *committer
 	saved     savedFiles

@@ -20,7 +20,7 @@ func errOf[T any](_ T, err error) error { return err }
 func TestFailedRequestChangesNothing(t *testing.T) {
 	connect := func(r *rig) error { return r.Member.Connect(r.ctx) }
 	adopt := func(r *rig) error {
-		return r.Floor.Adopt(r.ctx, &changes.Model{Name: 2, Clears: firstEpoch, Changes: changes.Set{ownRun: 1}})
+		return r.LowWaterMark.Adopt(r.ctx, &changes.ModelVersion{Name: 2, Epoch: firstEpoch, Changes: changes.VersionVector{ownRun: 1}})
 	}
 	commit := func(r *rig) error { return r.Protocol.(managed).commit(r.ctx, false) }
 	load := func(r *rig) error { return r.loadSaved(false) }
@@ -35,9 +35,9 @@ func TestFailedRequestChangesNothing(t *testing.T) {
 		{"Connect without the manifest", connect, readManifest, 1},
 		{"Read", func(r *rig) error { return errOf(r.Member.Read(r.ctx)) }, readManifest, 1},
 		{"Enter", func(r *rig) error { return r.Protocol.Enter(r.ctx) }, readManifest, 1},
-		{"Start", func(r *rig) error { return r.Floor.Start(r.ctx) }, readManifest, 1},
+		{"Start", func(r *rig) error { return r.LowWaterMark.Start(r.ctx) }, readManifest, 1},
 		{"Adopt", adopt, readManifest, 1},
-		{"Exclude", func(r *rig) error { return r.Floor.Exclude(r.ctx, firstEpoch) }, readManifest, 1},
+		{"Exclude", func(r *rig) error { return r.LowWaterMark.Exclude(r.ctx, firstEpoch) }, readManifest, 1},
 		{"a commit whose MIX fails", commit, readManifest, 1},
 		{"a commit without the servers after its MIX", commit, listServers, 1},
 		{"LoadSaved without the manifest", load, readManifest, 1},

@@ -19,7 +19,7 @@ const fenceLimit = time.Second
 // No clear or load waits for such a server. So the server reads the manifest after each call has arrived, and calls that
 // arrive together share a read. It neither caches nor follows that manifest, because its disk may hang.
 type Fence struct {
-	n *node
+	n *base
 
 	reads atomic.Uint64 // how many have begun
 

@@ -11,20 +11,20 @@ import (
 	"github.com/jubatus/jubatus-go/learner/replica"
 )
 
-// FloorOptions are the settings for a cluster's floor.
-type FloorOptions struct {
+// LowWaterMarkOptions are the settings for a cluster's low-water mark.
+type LowWaterMarkOptions struct {
 	Period     time.Duration // the shortest time between two raises by this server; 0 means a minute
 	AcceptLoss bool          // see mix.Settings
 	Config     string        // that a record without a manifest names
 }
 
-// Floor decides for a master which models it may use, and moves the floor.
-type Floor struct {
-	n       *node
-	options FloorOptions
+// LowWaterMark decides for a master which models it may use, and moves the low-water mark.
+type LowWaterMark struct {
+	n       *base
+	options LowWaterMarkOptions
 
 	// Guarded by the master lock.
-	raised   time.Time // when this server changed the floor last
+	raised   time.Time // when this server changed the low-water mark last
 	accepted bool      // it has accepted a loss, which it does only once
 }
 
@@ -36,10 +36,10 @@ type Reading struct {
 
 // recorded reports whether this server uses the cluster's record. One that keeps no changes cannot
 // know which are missing, unless there are epochs.
-func (f *Floor) recorded() bool { return f.n.Disk != nil || f.n.Member.Epochs }
+func (f *LowWaterMark) recorded() bool { return f.n.Disk != nil || f.n.Member.Epochs }
 
 // Read reads the record, and chooses the rules for it.
-func (f *Floor) Read(ctx context.Context) (r Reading, err error) {
+func (f *LowWaterMark) Read(ctx context.Context) (r Reading, err error) {
 	n := f.n
 	r.record.Legacy, r.Admission = true, membership.Unmanaged{}
 	if !f.recorded() {
@@ -64,7 +64,7 @@ func (f *Floor) Read(ctx context.Context) (r Reading, err error) {
 }
 
 // write stores the next manifest, if there is one, unless the record has changed since it was read.
-func (f *Floor) write(ctx context.Context, r Reading, next *manifest.Manifest) error {
+func (f *LowWaterMark) write(ctx context.Context, r Reading, next *manifest.Manifest) error {
 	if next == nil || f.n.Member.BestEffort {
 		return nil
 	}
@@ -73,7 +73,7 @@ func (f *Floor) write(ctx context.Context, r Reading, next *manifest.Manifest) e
 
 // Raise lets servers delete the records of changes that all have on disk. They sent these diffs after
 // the reading.
-func (f *Floor) Raise(ctx context.Context, r Reading, diffs []changes.Diff) {
+func (f *LowWaterMark) Raise(ctx context.Context, r Reading, diffs []changes.Diff) {
 	if f.n.Disk == nil || time.Since(f.raised) < cmp.Or(f.options.Period, time.Minute) {
 		return
 	}
@@ -87,25 +87,25 @@ func (f *Floor) Raise(ctx context.Context, r Reading, diffs []changes.Diff) {
 }
 
 // Exclude excludes the models of earlier epochs in a cluster without a manifest.
-func (f *Floor) Exclude(ctx context.Context, epoch uint64) error {
+func (f *LowWaterMark) Exclude(ctx context.Context, epoch uint64) error {
 	r, err := f.Read(ctx)
 	if err != nil {
 		return err
 	}
-	return f.write(ctx, r, r.Raise(changes.Floor{Clears: epoch}))
+	return f.write(ctx, r, r.Raise(changes.LowWaterMark{Epoch: epoch}))
 }
 
 // Lower is called when no running server has an admissible model. It lets them use what is left if an
 // operator wants that, or if no disk has more.
-func (f *Floor) Lower(ctx context.Context) error {
+func (f *LowWaterMark) Lower(ctx context.Context) error {
 	n := f.n
 	accept := f.options.AcceptLoss && !f.accepted && n.Disk != nil
 	if !f.recorded() || !accept && !n.Member.Cached().Volatile {
-		return membership.ErrFloor
+		return membership.ErrLowWaterMark
 	}
 	_, err := n.Member.Update(ctx, func(now manifest.Manifest, registered manifest.Servers) (manifest.Manifest, error) {
 		if !accept && !now.Volatile {
-			return now, membership.ErrFloor
+			return now, membership.ErrLowWaterMark
 		}
 		return now.AcceptLoss(registered, n.Member.Now()), nil
 	})
@@ -118,7 +118,7 @@ func (f *Floor) Lower(ctx context.Context) error {
 
 // Adopt returns nil if this server may now replace its model by another one. It has set the present
 // one aside if that is necessary. The caller holds the mixer's Exchange.
-func (f *Floor) Adopt(ctx context.Context, other *changes.Model) error {
+func (f *LowWaterMark) Adopt(ctx context.Context, other *changes.ModelVersion) error {
 	for {
 		r, err := f.Read(ctx)
 		if err != nil {
@@ -138,7 +138,7 @@ func (f *Floor) Adopt(ctx context.Context, other *changes.Model) error {
 }
 
 // Start returns nil if this server may use its model although there is no other server.
-func (f *Floor) Start(ctx context.Context) error {
+func (f *LowWaterMark) Start(ctx context.Context) error {
 	r, err := f.Read(ctx)
 	if err != nil {
 		return err
@@ -158,7 +158,7 @@ func retention(forever bool) replica.Retention {
 }
 
 // setAside keeps the model, which is about to be replaced for a reason.
-func (n *node) setAside(ctx context.Context, keep replica.Retention, unexpected bool, reason string) (replica.Aside, error) {
+func (n *base) setAside(ctx context.Context, keep replica.Retention, unexpected bool, reason string) (replica.Aside, error) {
 	aside, err := replica.SwitcherOf(n.Journal).Retire(ctx, keep)
 	switch dir := aside.Dir; {
 	case err != nil:

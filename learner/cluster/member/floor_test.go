@@ -10,14 +10,14 @@ import (
 	"github.com/jubatus/jubatus-go/learner/replica"
 )
 
-// demandUpdates sets the floor to the first n updates of ownRun.
+// demandUpdates sets the low-water mark to the first n updates of ownRun.
 func (r *rig) demandUpdates(n uint64) {
-	r.change(func(m *manifest.Manifest) { m.Floor = changes.Set{ownRun: n} })
+	r.change(func(m *manifest.Manifest) { m.LowWaterMark = changes.VersionVector{ownRun: n} })
 }
 
-func (r *rig) expectFloor(when string, want uint64) {
+func (r *rig) expectLowWaterMark(when string, want uint64) {
 	r.t.Helper()
-	if got := r.stored().Floor[ownRun]; got != want {
+	if got := r.stored().LowWaterMark[ownRun]; got != want {
 		r.t.Errorf("%s, the floor demands %d updates, want %d", when, got, want)
 	}
 }
@@ -25,9 +25,9 @@ func (r *rig) expectFloor(when string, want uint64) {
 // raise reports that all servers have the first n updates of ownRun on disk.
 func (r *rig) raise(n uint64) {
 	r.t.Helper()
-	reading, err := r.Floor.Read(r.ctx)
+	reading, err := r.LowWaterMark.Read(r.ctx)
 	r.must(err)
-	r.Floor.Raise(r.ctx, reading, []changes.Diff{{Of: r.version, Kept: changes.Set{ownRun: n}}})
+	r.LowWaterMark.Raise(r.ctx, reading, []changes.Diff{{Of: r.version, Kept: changes.VersionVector{ownRun: n}}})
 }
 
 func TestFloorStart(t *testing.T) {
@@ -37,15 +37,15 @@ func TestFloorStart(t *testing.T) {
 		want  error
 	}{
 		{"a model at the floor", func(*rig) {}, nil},
-		{"a model below the floor", func(r *rig) { r.demandUpdates(1) }, membership.ErrFloor},
+		{"a model below the floor", func(r *rig) { r.demandUpdates(1) }, membership.ErrLowWaterMark},
 		{"a model below a legacy floor", func(r *rig) {
 			r.change(func(m *manifest.Manifest) { m.Legacy = true })
 			r.demandUpdates(1)
-		}, membership.ErrFloor},
+		}, membership.ErrLowWaterMark},
 		{"a server without a disk", func(r *rig) {
 			r.demandUpdates(1)
 			r.mixer.Disk = nil
-		}, membership.ErrFloor},
+		}, membership.ErrLowWaterMark},
 		{"a server without a disk or manifests", func(r *rig) {
 			r.demandUpdates(1)
 			r.mixer.Disk, r.Member.Epochs = nil, false
@@ -57,13 +57,13 @@ func TestFloorStart(t *testing.T) {
 		{"a new model while all members are away", func(r *rig) {
 			r.enroll(peer)
 			r.version.Name = 0
-		}, membership.ErrFloor},
+		}, membership.ErrLowWaterMark},
 	} {
 		simulate(t, tc.name, func(t *testing.T, r *rig) {
 			tc.setUp(r)
 			r.attach()
 			r.client.beforeWrite = func() { t.Error("Start has written the record") }
-			r.expectError("Start", r.Floor.Start(r.ctx), tc.want)
+			r.expectError("Start", r.LowWaterMark.Start(r.ctx), tc.want)
 		})
 	}
 }
@@ -74,24 +74,24 @@ func TestFloorRises(t *testing.T) {
 		r.raise(0)
 		r.raise(1)
 		r.raise(2)
-		r.expectFloor("within a minute", 1)
+		r.expectLowWaterMark("within a minute", 1)
 		time.Sleep(time.Minute)
 		r.raise(3)
-		r.expectFloor("after a minute", 3)
+		r.expectLowWaterMark("after a minute", 3)
 	})
 
 	simulate(t, "not by a master without a disk", func(t *testing.T, r *rig) {
 		r.mixer.Disk = nil
 		r.attach()
 		r.raise(1)
-		r.expectFloor("afterwards", 0)
+		r.expectLowWaterMark("afterwards", 0)
 	})
 
 	simulate(t, "to a later epoch without a manifest", func(t *testing.T, r *rig) {
 		r.change(makeLegacy)
 		r.attach()
-		r.must(r.Floor.Exclude(r.ctx, firstEpoch+1))
-		r.expectError("Start with an earlier model", r.Floor.Start(r.ctx), membership.ErrFloor)
+		r.must(r.LowWaterMark.Exclude(r.ctx, firstEpoch+1))
+		r.expectError("Start with an earlier model", r.LowWaterMark.Start(r.ctx), membership.ErrLowWaterMark)
 	})
 }
 
@@ -102,9 +102,9 @@ func TestFloorIsLowered(t *testing.T) {
 		setUp func(*rig)
 		want  error
 	}{
-		{"not by default", func(*rig) {}, membership.ErrFloor},
+		{"not by default", func(*rig) {}, membership.ErrLowWaterMark},
 		{"on request", func(r *rig) { r.options.AcceptLoss = true }, nil},
-		{"not on request of a server without a disk", func(r *rig) { r.options.AcceptLoss, r.mixer.Disk = true, nil }, membership.ErrFloor},
+		{"not on request of a server without a disk", func(r *rig) { r.options.AcceptLoss, r.mixer.Disk = true, nil }, membership.ErrLowWaterMark},
 		{"if no disk has the model", func(r *rig) {
 			setVolatile(r, true)
 			r.read()
@@ -113,17 +113,17 @@ func TestFloorIsLowered(t *testing.T) {
 			setVolatile(r, true)
 			r.read()
 			setVolatile(r, false)
-		}, membership.ErrFloor},
+		}, membership.ErrLowWaterMark},
 	} {
 		simulate(t, tc.name, func(t *testing.T, r *rig) {
 			r.demandUpdates(1)
 			tc.setUp(r)
 			r.attach()
-			r.expectError("Lower", r.Floor.Lower(r.ctx), tc.want)
-			r.expectError("Start", r.Floor.Start(r.ctx), tc.want)
+			r.expectError("Lower", r.LowWaterMark.Lower(r.ctx), tc.want)
+			r.expectError("Start", r.LowWaterMark.Start(r.ctx), tc.want)
 
 			r.demandUpdates(2)
-			r.expectError("a second Lower", r.Floor.Lower(r.ctx), membership.ErrFloor)
+			r.expectError("a second Lower", r.LowWaterMark.Lower(r.ctx), membership.ErrLowWaterMark)
 		})
 	}
 }
@@ -131,22 +131,22 @@ func TestFloorIsLowered(t *testing.T) {
 func TestFloorAdopt(t *testing.T) {
 	for _, tc := range []struct {
 		name         string
-		own, other   changes.Set
-		floorMidway  uint64 // is set between the server's read and its write
+		own, other   changes.VersionVector
+		markMidway   uint64 // is set between the server's read and its write
 		want         error
 		wantRetiring string
 	}{
-		{"a model with all changes", changes.Set{ownRun: 1}, changes.Set{ownRun: 2}, 1, nil, ""},
-		{"a model that lacks some", changes.Set{ownRun: 1, 7: 1}, changes.Set{ownRun: 2}, 1, nil, "retire previous"},
-		{"a model that lacks some which no journal has", changes.Set{7: 1}, changes.Set{ownRun: 2}, 1, nil, "retire unmerged"},
-		{"a model that the floor overtakes", changes.Set{7: 1}, changes.Set{ownRun: 2}, 3, membership.ErrFloor, ""},
+		{"a model with all changes", changes.VersionVector{ownRun: 1}, changes.VersionVector{ownRun: 2}, 1, nil, ""},
+		{"a model that lacks some", changes.VersionVector{ownRun: 1, 7: 1}, changes.VersionVector{ownRun: 2}, 1, nil, "retire previous"},
+		{"a model that lacks some which no journal has", changes.VersionVector{7: 1}, changes.VersionVector{ownRun: 2}, 1, nil, "retire unmerged"},
+		{"a model that the floor overtakes", changes.VersionVector{7: 1}, changes.VersionVector{ownRun: 2}, 3, membership.ErrLowWaterMark, ""},
 	} {
 		simulate(t, tc.name, func(t *testing.T, r *rig) {
 			r.version.Changes = tc.own
 			r.demandUpdates(1)
 			r.attach()
-			r.client.beforeWrite = func() { r.demandUpdates(tc.floorMidway) }
-			r.expectError("Adopt", r.Floor.Adopt(r.ctx, &changes.Model{Name: 2, Clears: firstEpoch, Changes: tc.other}), tc.want)
+			r.client.beforeWrite = func() { r.demandUpdates(tc.markMidway) }
+			r.expectError("Adopt", r.LowWaterMark.Adopt(r.ctx, &changes.ModelVersion{Name: 2, Epoch: firstEpoch, Changes: tc.other}), tc.want)
 			r.expectEvents(tc.wantRetiring, "retire")
 		})
 	}
@@ -166,7 +166,7 @@ func TestFloorStays(t *testing.T) {
 			r.attach()
 			tc.setUp(r)
 			r.raise(1)
-			r.expectFloor("afterwards", 0)
+			r.expectLowWaterMark("afterwards", 0)
 			r.expectEvents(tc.events, "log")
 		})
 	}
@@ -174,7 +174,7 @@ func TestFloorStays(t *testing.T) {
 	simulate(t, "without a request if the server may not lower it", func(t *testing.T, r *rig) {
 		r.attach()
 		r.failRequest(readManifest, 1)
-		r.expectError("Lower", r.Floor.Lower(r.ctx), membership.ErrFloor)
+		r.expectError("Lower", r.LowWaterMark.Lower(r.ctx), membership.ErrLowWaterMark)
 	})
 }
 
@@ -183,7 +183,7 @@ func TestFloorChoosesItsRules(t *testing.T) {
 		r.start(peer)
 		r.forgetSelf()
 		r.change(makeForeign)
-		r.expectError("Start", r.Floor.Start(r.ctx), membership.ErrForeign)
+		r.expectError("Start", r.LowWaterMark.Start(r.ctx), membership.ErrForeign)
 	})
 
 	simulate(t, "not from a legacy floor on a server without a disk", func(t *testing.T, r *rig) {
@@ -191,13 +191,13 @@ func TestFloorChoosesItsRules(t *testing.T) {
 		r.demandUpdates(1)
 		r.useNoDisk()
 		r.attach()
-		r.expectError("Start", r.Floor.Start(r.ctx), nil)
+		r.expectError("Start", r.LowWaterMark.Start(r.ctx), nil)
 	})
 
 	simulate(t, "without listing the servers on a member", func(t *testing.T, r *rig) {
 		r.start()
 		r.failRequest(listServers, 1)
-		r.expectError("Start", r.Floor.Start(r.ctx), nil)
+		r.expectError("Start", r.LowWaterMark.Start(r.ctx), nil)
 	})
 }
 

@@ -16,7 +16,7 @@ import (
 // follower executes the passes that keep a server's model in the manifest's epoch, and the server in
 // the roster.
 type follower struct {
-	*node
+	*base
 
 	lock   wait.Mutex // held during a pass; taken before the mixer's Exchange
 	staged *staged    // guarded by lock; nil if there is none in memory
@@ -166,7 +166,7 @@ func (f *follower) switchTo(ctx context.Context, epoch manifest.Epoch, first *st
 // retire sets the model aside before the server enters an epoch. away is as in membership.Ready.
 func (f *follower) retire(ctx context.Context, next manifest.Epoch, away bool) {
 	keep := retention(away)
-	if !away && f.transient(f.Replica.Current().Clears, next.Number) {
+	if !away && f.transient(f.Replica.Current().Epoch, next.Number) {
 		keep = replica.Brief
 	}
 	aside, err := f.setAside(ctx, keep, away, fmt.Sprintf("the cluster has begun epoch %d (%s)", next.Number, next.Cause))

@@ -89,7 +89,7 @@ func TestReplacedModelIsSetAside(t *testing.T) {
 	}{
 		{"briefly after a short epoch", func(*rig) {}, "retire brief"},
 		{"as usual after a long one", func(*rig) { time.Sleep(briefEpoch) }, "retire previous"},
-		{"as usual if it has updates", func(r *rig) { r.disk.updates = changes.Set{ownRun: 1} }, "retire previous"},
+		{"as usual if it has updates", func(r *rig) { r.disk.updates = changes.VersionVector{ownRun: 1} }, "retire previous"},
 		{"forever if the server was away", (*rig).forgetSelf, "retire unmerged"},
 	} {
 		simulate(t, tc.name, func(t *testing.T, r *rig) {
@@ -288,7 +288,7 @@ func TestModelOfALaterEpoch(t *testing.T) {
 			r.must(r.Member.Connect(r.ctx))
 			r.must(r.Member.Open())
 			r.read()
-			r.version.Clears = later
+			r.version.Epoch = later
 			r.attach()
 
 			r.expectError("Enter", r.Protocol.Enter(r.ctx), r.flushErr)

@@ -51,10 +51,10 @@ type rig struct {
 
 	// The following fields are guarded by the replica's lock.
 	model   string
-	version changes.Model
+	version changes.ModelVersion
 
 	mixer   Mixer
-	options FloorOptions
+	options LowWaterMarkOptions
 	disk    fakeDisk
 
 	flushErr, switchErr, clearErr error
@@ -83,8 +83,8 @@ type hookedClient struct {
 type request struct{ method, path string }
 
 var (
-	readManifest  = request{"Get", coord.FloorPath(testType, testName)}
-	writeManifest = request{"Replace", coord.FloorPath(testType, testName)}
+	readManifest  = request{"Get", coord.LowWaterMarkPath(testType, testName)}
+	writeManifest = request{"Replace", coord.LowWaterMarkPath(testType, testName)}
 	listServers   = request{"List", coord.NodesPath(testType, testName)}
 )
 
@@ -126,7 +126,7 @@ func (c *hookedClient) Get(ctx context.Context, path string) (coord.Node, error)
 	}
 
 	node, err := c.FakeClient.Get(ctx, path)
-	if coord.IsFloor(path) {
+	if coord.IsLowWaterMark(path) {
 		callOnce(&c.afterRead)
 	}
 	return node, err
@@ -162,7 +162,7 @@ func simulate(t *testing.T, name string, test func(*testing.T, *rig)) {
 }
 
 func newRig(t *testing.T) *rig {
-	r := &rig{t: t, ctx: t.Context(), fake: coordtest.NewFake(), model: "learned", version: changes.Model{Name: 1, Clears: firstEpoch}}
+	r := &rig{t: t, ctx: t.Context(), fake: coordtest.NewFake(), model: "learned", version: changes.ModelVersion{Name: 1, Epoch: firstEpoch}}
 	r.client = &hookedClient{FakeClient: r.fake.Open()}
 	r.store = manifest.Store{Coordinator: r.fake.Open(), Type: testType, Name: testName}
 	r.answer = func(string, []byte) ([]byte, error) { return nil, nil }
@@ -349,8 +349,8 @@ func (r *rig) expectEvents(want string, prefixes ...string) {
 // expectModel checks that the server has the model want, in the epoch of the stored manifest.
 func (r *rig) expectModel(want string) {
 	r.t.Helper()
-	if epoch := r.stored().Epoch.Number; r.model != want || r.version.Clears != epoch {
-		r.t.Errorf("the model is %q in epoch %d, want %q in epoch %d", r.model, r.version.Clears, want, epoch)
+	if epoch := r.stored().Epoch.Number; r.model != want || r.version.Epoch != epoch {
+		r.t.Errorf("the model is %q in epoch %d, want %q in epoch %d", r.model, r.version.Epoch, want, epoch)
 	}
 }
 
@@ -371,12 +371,12 @@ func (r *rig) call(_ context.Context, _, method string, argument []byte) ([]byte
 func (r *rig) mix(ctx context.Context, seal func(Round) []engine.Change) (Round, error) {
 	r.note("mix")
 	time.Sleep(100 * time.Millisecond) // a loop of MIXes must not stop the simulated clock
-	reading, err := r.Floor.Read(ctx)
+	reading, err := r.LowWaterMark.Read(ctx)
 	if err != nil || seal == nil {
 		return Round{}, err
 	}
 
-	round := Round{Reading: reading, Result: &changes.Result{Model: r.mixer.Replica.Current()}}
+	round := Round{Reading: reading, Result: &changes.Result{ModelVersion: r.mixer.Replica.Current()}}
 	round.Result.Name, round.Result.Changes = NewName(), round.Result.Changes.Union(r.disk.updates)
 	registered, err := r.store.Registered(ctx)
 	for _, s := range registered {
@@ -394,7 +394,7 @@ func (r *rig) mix(ctx context.Context, seal func(Round) []engine.Change) (Round,
 	r.Protocol.Executed(round.Result.Name, outcomes)
 	r.mixer.Replica.Lock()
 	defer r.mixer.Replica.Unlock()
-	r.version = round.Result.Model
+	r.version = round.Result.ModelVersion
 	return round, err
 }
 
@@ -469,12 +469,12 @@ func (j fakeJournal) Retire(_ context.Context, keep replica.Retention) (replica.
 
 type fakeDisk struct {
 	imported bool
-	updates  changes.Set
+	updates  changes.VersionVector
 }
 
-func (d *fakeDisk) Imported() bool       { return d.imported }
-func (d *fakeDisk) Updated() bool        { return len(d.updates) > 0 }
-func (d *fakeDisk) Updates() changes.Set { return d.updates }
+func (d *fakeDisk) Imported() bool                 { return d.imported }
+func (d *fakeDisk) Updated() bool                  { return len(d.updates) > 0 }
+func (d *fakeDisk) Updates() changes.VersionVector { return d.updates }
 
 type fakeLock struct{ r *rig }
 

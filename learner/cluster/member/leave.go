@@ -33,7 +33,7 @@ func (c *committer) Leave(ctx context.Context, obstacle error) {
 }
 
 // obstacles are the errors after which another attempt to leave would fail, too.
-var obstacles = []error{membership.ErrOnlyDisk, membership.ErrRemoved, membership.ErrOwner, membership.ErrFloor}
+var obstacles = []error{membership.ErrOnlyDisk, membership.ErrRemoved, membership.ErrOwner, membership.ErrLowWaterMark}
 
 // leave tries to leave until that is certain to have succeeded or failed, or ctx ends.
 func (c *committer) leave(ctx context.Context, self manifest.Server) error {

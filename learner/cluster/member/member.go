@@ -43,7 +43,7 @@ type Options struct {
 	Now func() time.Time
 
 	// BestEffort is set if the server has a directory of its agent instead of Dir. That ends with the server, so
-	// the cluster must not rely on it: the server neither obeys nor moves the floor.
+	// the cluster must not rely on it: the server neither obeys nor moves the low-water mark.
 	BestEffort bool
 }
 

@@ -19,7 +19,7 @@ import (
 
 // savedFiles records the files that the method save writes, and stages those of the latest save for the method load.
 type savedFiles struct {
-	*node
+	*base
 	follower *follower
 
 	recording *wait.Mutex // so that the record has the last of concurrent saves
@@ -42,7 +42,7 @@ func Save(ctx context.Context, p Protocol, id string, number uint64, write func(
 func (s savedFiles) save(ctx context.Context, id string, number uint64, write func() (string, error)) (string, error) {
 	version := s.Replica.Current()
 	call := saverecord.Call{
-		Server: s.Member.Server().ID, Number: number, Epoch: version.Clears, Mixes: version.Mixes, Model: version.Name,
+		Server: s.Member.Server().ID, Number: number, Epoch: version.Epoch, Mixes: version.Mixes, Model: version.Name,
 		Manifest: s.Member.Cached(), Divided: s.Divided,
 	}
 	path, err := write()

@@ -53,10 +53,10 @@ type Server struct {
 	// Watched makes the mixer's calls to other servers. It may be nil.
 	Watched Watcher
 
-	Protocol Protocol
-	Status   *Status
-	Floor    *Floor
-	Fence    *Fence
+	Protocol     Protocol
+	Status       *Status
+	LowWaterMark *LowWaterMark
+	Fence        *Fence
 
 	Staging atomic.Bool // whether a second model may be in memory
 
@@ -79,7 +79,7 @@ func (w Watcher) Call(ctx context.Context, addr string, call func(context.Contex
 type Disk interface {
 	Imported() bool
 	Updated() bool
-	Updates() changes.Set
+	Updates() changes.VersionVector
 }
 
 // Mixer is what membership needs of the linear mixer.
@@ -142,8 +142,8 @@ const (
 	requestLimit = 5 * time.Second
 )
 
-// node has the parts of a server that all of its protocol uses. They do not change.
-type node struct {
+// base has the parts of a server that all of its protocol uses. They do not change.
+type base struct {
 	*Server
 	Mixer
 	log         *slog.Logger
@@ -151,12 +151,12 @@ type node struct {
 }
 
 // Attach completes a server that has the linear mixer.
-func (s *Server) Attach(m Mixer, floor FloorOptions) {
-	n := &node{s, m, s.Member.Log, s.Member.Store.Coordinator}
-	s.Protocol, s.Status, s.Floor = Unmanaged{}, newStatus(n), &Floor{n: n, options: floor}
+func (s *Server) Attach(m Mixer, mark LowWaterMarkOptions) {
+	n := &base{s, m, s.Member.Log, s.Member.Store.Coordinator}
+	s.Protocol, s.Status, s.LowWaterMark = Unmanaged{}, newStatus(n), &LowWaterMark{n: n, options: mark}
 	s.Fence = &Fence{n: n}
 	if s.Member.Epochs {
-		f, c := &follower{node: n}, &committer{node: n, run: NewName()}
+		f, c := &follower{base: n}, &committer{base: n, incarnation: NewName()}
 		saved := savedFiles{n, f, new(wait.Mutex)}
 		s.Protocol = managed{f, replacer{n, f, c, saved, new(atomic.Uint64)}, c, saved}
 	}
@@ -166,19 +166,19 @@ func (s *Server) Attach(m Mixer, floor FloorOptions) {
 func NewName() uint64 { return 1 + rand.Uint64N(1<<63) }
 
 // registered returns the servers that have a session.
-func (n *node) registered(ctx context.Context) (manifest.Servers, error) {
+func (n *base) registered(ctx context.Context) (manifest.Servers, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestLimit)
 	defer cancel()
 	return n.Member.Store.Registered(ctx)
 }
 
 // others returns the other registered servers that follow the manifest.
-func (n *node) others(ctx context.Context) (manifest.Servers, error) {
+func (n *base) others(ctx context.Context) (manifest.Servers, error) {
 	registered, err := n.registered(ctx)
 	return slices.DeleteFunc(registered, func(s manifest.Server) bool { return s.ID == "" || s.Identity == n.Member.Identity }), err
 }
 
 // watchNodes returns a channel that reports changes of the registered servers.
-func (n *node) watchNodes(ctx context.Context) <-chan struct{} {
+func (n *base) watchNodes(ctx context.Context) <-chan struct{} {
 	return n.coordinator.Watch(ctx, coord.NodesPath(n.Member.Store.Type, n.Member.Store.Name))
 }

@@ -185,7 +185,7 @@ func (f *follower) stagedFor(marker uint64) *staged {
 func (f *follower) load(ctx context.Context, s *staged, epoch manifest.Epoch) (loaded bool) {
 	var unsettled error
 	change := replica.Switch{Size: s.size, Commit: func() {
-		version := changes.Model{Name: s.marker, Clears: epoch.Number, Changes: f.Replica.Version().Changes.Union(changes.Set{s.marker: 1})}
+		version := changes.ModelVersion{Name: s.marker, Epoch: epoch.Number, Changes: f.Replica.Version().Changes.Union(changes.VersionVector{s.marker: 1})}
 		f.Replica.Replace(s.commit, version)
 		loaded = true
 		if !epoch.Parts && !s.settled {

@@ -12,7 +12,7 @@ import (
 // Status owns a server's state machine, and keeps its readiness and its entries for proxies up to date.
 // Its methods may be called concurrently.
 type Status struct {
-	n      *node
+	n      *base
 	follow chan struct{} // wakes the follower
 
 	mu      sync.Mutex
@@ -23,10 +23,10 @@ type Status struct {
 type Transition struct {
 	membership.Ready
 	Before, After membership.State
-	Listed        <-chan struct{} // with Publish: closed when the list of active nodes is up to date
+	Listed        <-chan struct{} // with Publish: closed when the list of active servers is up to date
 }
 
-func newStatus(n *node) *Status {
+func newStatus(n *base) *Status {
 	o := membership.Options{Epochs: n.Member.Epochs, Disk: n.Disk != nil, Keys: n.Quiesce != nil}
 	return &Status{n: n, follow: make(chan struct{}, 1), machine: membership.New(o)}
 }

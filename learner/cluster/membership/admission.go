@@ -9,18 +9,18 @@ import (
 // method returns a manifest that is not nil, that must replace the record as it was read.
 type Admission interface {
 	// Check returns nil if servers may use a model, and otherwise ErrEpoch or ErrFloor.
-	Check(v changes.Model) error
+	Check(v changes.ModelVersion) error
 	// Strict reports whether a MIX needs at least one diff of such a model.
 	Strict() bool
-	// Floor returns what every such model contains.
-	Floor() changes.Floor
+	// LowWaterMark returns what every such model contains.
+	LowWaterMark() changes.LowWaterMark
 	// Start decides whether a server may use its model although there is no other server.
-	Start(own changes.Model) (*manifest.Manifest, error)
+	Start(own changes.ModelVersion) (*manifest.Manifest, error)
 	// Adopt decides whether a server may replace its model by another, whose version may be unknown.
-	// Writing the record back keeps masters from raising the floor above that one meanwhile.
-	Adopt(own changes.Model, joined bool, other *changes.Model) (Adoption, error)
+	// Writing the record back keeps masters from raising the low-water mark above that one meanwhile.
+	Adopt(own changes.ModelVersion, joined bool, other *changes.ModelVersion) (Adoption, error)
 	// Raise lets servers delete the changes that all have on disk.
-	Raise(kept changes.Floor) *manifest.Manifest
+	Raise(kept changes.LowWaterMark) *manifest.Manifest
 }
 
 // Adoption is what a server does before it takes another model.
@@ -37,12 +37,12 @@ type Managed struct {
 }
 
 // Check implements Admission. A model without a name has never been in a MIX.
-func (a Managed) Check(v changes.Model) error {
+func (a Managed) Check(v changes.ModelVersion) error {
 	switch {
-	case v.Clears != a.Manifest.Epoch.Number:
+	case v.Epoch != a.Manifest.Epoch.Number:
 		return ErrEpoch
 	case !a.Manifest.Admits(v), v.Name == 0 && a.Dormant:
-		return ErrFloor
+		return ErrLowWaterMark
 	}
 	return nil
 }
@@ -50,35 +50,37 @@ func (a Managed) Check(v changes.Model) error {
 // Strict implements Admission.
 func (Managed) Strict() bool { return true }
 
-// Floor implements Admission.
-func (a Managed) Floor() changes.Floor { return a.Manifest.LegacyFloor() }
+// LowWaterMark implements Admission.
+func (a Managed) LowWaterMark() changes.LowWaterMark { return a.Manifest.LegacyLowWaterMark() }
 
 // Start implements Admission.
-func (a Managed) Start(own changes.Model) (*manifest.Manifest, error) { return nil, a.Check(own) }
+func (a Managed) Start(own changes.ModelVersion) (*manifest.Manifest, error) {
+	return nil, a.Check(own)
+}
 
 // Adopt implements Admission.
-func (a Managed) Adopt(own changes.Model, joined bool, other *changes.Model) (Adoption, error) {
-	if own.Clears != a.Manifest.Epoch.Number {
+func (a Managed) Adopt(own changes.ModelVersion, joined bool, other *changes.ModelVersion) (Adoption, error) {
+	if own.Epoch != a.Manifest.Epoch.Number {
 		return Adoption{}, ErrEpoch
 	}
 	if err := prefer(a, own, joined, other); err != nil {
 		return Adoption{}, err
 	}
 	// After a MIX that has reached only some servers, the others replay what they have contributed.
-	aside := !other.Covers(changes.Floor{Clears: own.Clears, Changes: own.Changes})
+	aside := !other.Covers(changes.LowWaterMark{Epoch: own.Epoch, Changes: own.Changes})
 	return Adoption{&a.Manifest, aside, !a.Manifest.Admits(own)}, nil
 }
 
 // Raise implements Admission.
-func (a Managed) Raise(kept changes.Floor) *manifest.Manifest {
-	if kept.Clears != a.Manifest.Epoch.Number {
+func (a Managed) Raise(kept changes.LowWaterMark) *manifest.Manifest {
+	if kept.Epoch != a.Manifest.Epoch.Number {
 		return nil
 	}
 	return raise(a.Manifest, kept)
 }
 
 // Unmanaged is the admission of a cluster without a manifest: with ZooKeeper, or with older processes.
-// Its record is only a floor. The zero value is that of a server without a state directory, which
+// Its record is only a low-water mark. The zero value is that of a server without a state directory, which
 // cannot know which changes are missing, and so admits every model and writes nothing.
 type Unmanaged struct {
 	Record manifest.Manifest
@@ -87,9 +89,9 @@ type Unmanaged struct {
 }
 
 // Check implements Admission.
-func (a Unmanaged) Check(v changes.Model) error {
-	if !v.Covers(a.Floor()) {
-		return ErrFloor
+func (a Unmanaged) Check(v changes.ModelVersion) error {
+	if !v.Covers(a.LowWaterMark()) {
+		return ErrLowWaterMark
 	}
 	return nil
 }
@@ -97,11 +99,11 @@ func (a Unmanaged) Check(v changes.Model) error {
 // Strict implements Admission. Servers of the original do not describe their diffs.
 func (Unmanaged) Strict() bool { return false }
 
-// Floor implements Admission.
-func (a Unmanaged) Floor() changes.Floor { return a.Record.LegacyFloor() }
+// LowWaterMark implements Admission.
+func (a Unmanaged) LowWaterMark() changes.LowWaterMark { return a.Record.LegacyLowWaterMark() }
 
 // Start implements Admission.
-func (a Unmanaged) Start(own changes.Model) (*manifest.Manifest, error) {
+func (a Unmanaged) Start(own changes.ModelVersion) (*manifest.Manifest, error) {
 	if err := a.Check(own); err != nil || a.Record.Epoch.Config == a.Config {
 		return nil, err
 	}
@@ -109,15 +111,15 @@ func (a Unmanaged) Start(own changes.Model) (*manifest.Manifest, error) {
 }
 
 // Adopt implements Admission.
-func (a Unmanaged) Adopt(own changes.Model, joined bool, other *changes.Model) (Adoption, error) {
+func (a Unmanaged) Adopt(own changes.ModelVersion, joined bool, other *changes.ModelVersion) (Adoption, error) {
 	if !a.Disk || other == nil {
 		return Adoption{}, nil
 	}
 	return Adoption{Write: a.write(&a.Record)}, prefer(a, own, joined, other)
 }
 
-// Raise implements Admission. A floor with a later epoch excludes the models of servers that are away.
-func (a Unmanaged) Raise(kept changes.Floor) *manifest.Manifest {
+// Raise implements Admission. A low-water mark with a later epoch excludes the models of servers that are away.
+func (a Unmanaged) Raise(kept changes.LowWaterMark) *manifest.Manifest {
 	return a.write(raise(a.Record, kept))
 }
 
@@ -130,8 +132,8 @@ func (a Unmanaged) write(next *manifest.Manifest) *manifest.Manifest {
 }
 
 // prefer returns nil if the other model is admissible, and not worse than the server's own.
-func prefer(a Admission, own changes.Model, joined bool, other *changes.Model) error {
-	err := ErrFloor
+func prefer(a Admission, own changes.ModelVersion, joined bool, other *changes.ModelVersion) error {
+	err := ErrLowWaterMark
 	if other != nil {
 		err = a.Check(*other)
 	}
@@ -141,10 +143,10 @@ func prefer(a Admission, own changes.Model, joined bool, other *changes.Model) e
 	return err
 }
 
-func raise(m manifest.Manifest, kept changes.Floor) *manifest.Manifest {
-	if (changes.Model{Clears: m.Epoch.Number, Changes: m.Floor}).Covers(kept) {
+func raise(m manifest.Manifest, kept changes.LowWaterMark) *manifest.Manifest {
+	if (changes.ModelVersion{Epoch: m.Epoch.Number, Changes: m.LowWaterMark}).Covers(kept) {
 		return nil
 	}
-	m = m.Raise(kept.Clears, kept.Changes)
+	m = m.Raise(kept.Epoch, kept.Changes)
 	return &m
 }

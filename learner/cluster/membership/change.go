@@ -33,7 +33,7 @@ func Reconcile(now, cached manifest.Manifest, service string) (next manifest.Man
 // Candidate is a server with a current model that asks for admission.
 type Candidate struct {
 	manifest.Server
-	Own       changes.Model
+	Own       changes.ModelVersion
 	Imported  bool // its state directory is that of a standalone server
 	Inherited bool // see State
 }
@@ -53,8 +53,8 @@ func Enroll(now manifest.Manifest, registered manifest.Servers, c Candidate) (ma
 // Upgrade returns the first manifest of a cluster whose processes all support one, or the legacy record
 // if the server's model is not good enough for that.
 func Upgrade(legacy manifest.Manifest, registered manifest.Servers, actives []coord.Identity, c Candidate, cluster, config string) manifest.Manifest {
-	next := legacy.Raise(c.Own.Clears, nil).Admit(c.Server, registered)
-	if c.Disk && !legacy.Admits(c.Own) || c.Own.Clears < legacy.Epoch.Number || !next.Admits(c.Own) {
+	next := legacy.Raise(c.Own.Epoch, nil).Admit(c.Server, registered)
+	if c.Disk && !legacy.Admits(c.Own) || c.Own.Epoch < legacy.Epoch.Number || !next.Admits(c.Own) {
 		return legacy
 	}
 	for _, s := range registered {
@@ -81,10 +81,10 @@ func Configure(now manifest.Manifest, config string, fits func(other string) boo
 
 // AdvanceEpoch moves a manifest to the epoch of a server's model. The server that made the manifest had
 // missed a clear or a load of release e1f43a6.
-func AdvanceEpoch(now manifest.Manifest, registered manifest.Servers, own changes.Model, config string, at time.Time) manifest.Manifest {
-	if now.Epoch.Number < own.Clears {
+func AdvanceEpoch(now manifest.Manifest, registered manifest.Servers, own changes.ModelVersion, config string, at time.Time) manifest.Manifest {
+	if now.Epoch.Number < own.Epoch {
 		now = now.Begin(manifest.Epoch{Cause: "upgrade", Config: config}, true, registered, at)
-		now.Epoch.Number, now.Floor, now.Uncommitted = own.Clears, own.Changes, true
+		now.Epoch.Number, now.LowWaterMark, now.Uncommitted = own.Epoch, own.Changes, true
 	}
 	return now
 }
@@ -131,9 +131,9 @@ func IsLateLoad(present manifest.Epoch, cause string, handled uint64, now time.T
 }
 
 // Fenced returns why a server that has withdrawn must refuse a query or an update under a manifest, or nil.
-func Fenced(now manifest.Manifest, self manifest.Server, own changes.Model, update bool) error {
+func Fenced(now manifest.Manifest, self manifest.Server, own changes.ModelVersion, update bool) error {
 	switch {
-	case now.Epoch.Number > own.Clears:
+	case now.Epoch.Number > own.Epoch:
 		return ErrReplaced
 	case update && self.Disk && !now.Has(self.ID): // the cluster no longer waits for what its disk has
 		return ErrForgotten
@@ -150,14 +150,14 @@ func Awaited(waiting, entered, registered manifest.Servers) manifest.Servers {
 }
 
 // Commit is a MIX that cannot be undone. Its result has a marker, every registered member confirms that
-// it has the result on disk, and then the floor demands it.
+// it has the result on disk, and then the low-water mark demands it.
 type Commit struct {
 	Manifest manifest.Manifest // as read before the MIX
 	Master   manifest.Server
 	From     []coord.Identity // the servers whose diffs are in the result
-	Result   changes.Set
+	Result   changes.VersionVector
 	Leave    bool // the master removes itself from the roster
-	// Redundant is set if the result carries no calls, and the floor demands all updates of the master
+	// Redundant is set if the result carries no calls, and the low-water mark demands all updates of the master
 	// already. Leaving then need not make the disks of servers useless that have left earlier.
 	Redundant bool
 }

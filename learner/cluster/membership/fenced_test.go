@@ -21,7 +21,7 @@ func TestFenced(t *testing.T) {
 		"the roster drops diskless": {manifest.Server{ID: "other"}, 7, nil, nil},
 	} {
 		for update, want := range map[bool]error{false: test.query, true: test.update} {
-			if got := Fenced(now, test.server, changes.Model{Clears: test.epoch}, update); !errors.Is(got, want) {
+			if got := Fenced(now, test.server, changes.ModelVersion{Epoch: test.epoch}, update); !errors.Is(got, want) {
 				t.Errorf("%s, update: %t: got %v, want %v", name, update, got, want)
 			}
 		}

@@ -21,19 +21,19 @@ type Kind string
 
 // The events of every server with the linear mixer.
 const (
-	Opened         Kind = "opened"          // the model Own was read from disk
-	Restored       Kind = "restored"        // the mixer is about to start with the model Own
-	Started        Kind = "started"         // the mixer runs
-	SessionChanged Kind = "session-changed" // the session was lost, or is another one
-	Accepted       Kind = "accepted"        // the result of a round fits the model
-	Rejected       Kind = "rejected"        // it does not
-	Damaged        Kind = "damaged"         // the model has changed only in part
-	Copying        Kind = "copying"         // another server's model is replacing it
-	Copied         Kind = "copied"          // that is complete, with this server's changes replayed
-	Alone          Kind = "alone"           // there is no other server, and the model is admissible
-	BelowFloor     Kind = "below-floor"     // no running server has an admissible model
-	Collected      Kind = "collected"       // the server has the data of its keys
-	Drain          Kind = "drain"           // it is about to stop
+	Opened            Kind = "opened"          // the model Own was read from disk
+	Restored          Kind = "restored"        // the mixer is about to start with the model Own
+	Started           Kind = "started"         // the mixer runs
+	SessionChanged    Kind = "session-changed" // the session was lost, or is another one
+	Accepted          Kind = "accepted"        // the result of a round fits the model
+	Rejected          Kind = "rejected"        // it does not
+	Damaged           Kind = "damaged"         // the model has changed only in part
+	Copying           Kind = "copying"         // another server's model is replacing it
+	Copied            Kind = "copied"          // that is complete, with this server's changes replayed
+	Alone             Kind = "alone"           // there is no other server, and the model is admissible
+	BelowLowWaterMark Kind = "below-floor"     // no running server has an admissible model
+	Collected         Kind = "collected"       // the server has the data of its keys
+	Drain             Kind = "drain"           // it is about to stop
 )
 
 // The events of a pass over the manifest, all with Self and Own. Follow or Enter begins a pass, and
@@ -55,7 +55,7 @@ type Event struct {
 	Session coord.Session // the present one, with every kind
 
 	Self       manifest.Server
-	Own        changes.Model // the version of the server's model
+	Own        changes.ModelVersion // the version of the server's model
 	Registered manifest.Servers
 	Manifest   manifest.Manifest
 	Fits       bool // the server's configuration fits the manifest's
@@ -131,7 +131,7 @@ func (m *Machine) Step(e Event) Ready {
 	r := Ready{Publish: true}
 	switch e.Kind {
 	case Opened:
-		s.Inherited, r.Publish = e.Own.Name != 0 || e.Own.Clears != 0, false
+		s.Inherited, r.Publish = e.Own.Name != 0 || e.Own.Epoch != 0, false
 	case Restored:
 		s.Joined, r.Publish = s.Joined || m.options.Disk && e.Own.Name != 0, false
 		m.started, m.session = true, e.Session.ID
@@ -147,7 +147,7 @@ func (m *Machine) Step(e Event) Ready {
 		s.Joined = true
 	case Alone:
 		s.Joined, s.Current = true, true
-	case BelowFloor:
+	case BelowLowWaterMark:
 		s.Stuck = true
 	case Collected:
 		r.Publish, r.Mix, s.Collecting = s.Collecting, s.Collecting, false
@@ -214,12 +214,12 @@ func (m *Machine) compare(e Event) Ready {
 	switch epoch := e.Manifest.Epoch; {
 	case e.Manifest.Legacy:
 		return m.enroll(e)
-	case e.Trusted && e.Own.Clears > epoch.Number:
+	case e.Trusted && e.Own.Epoch > epoch.Number:
 		return Ready{Do: Advance}
 	case !e.Fits:
 		m.state.Barred = ErrOtherConfig
 		return Ready{Err: ErrOtherConfig}
-	case epoch.Marker != 0 && (e.Own.Clears != epoch.Number || !e.Own.Changes.Has(epoch.Marker, 1)):
+	case epoch.Marker != 0 && (e.Own.Epoch != epoch.Number || !e.Own.Changes.Has(epoch.Marker, 1)):
 		return Ready{Do: Search}
 	}
 	return m.switchEpoch(e)
@@ -228,7 +228,7 @@ func (m *Machine) compare(e Event) Ready {
 // switchEpoch has the model replaced by the first one of the manifest's epoch, unless it is that.
 func (m *Machine) switchEpoch(e Event) Ready {
 	now := m.pass.manifest
-	entered := e.Own.Clears == now.Epoch.Number
+	entered := e.Own.Epoch == now.Epoch.Number
 	if entered && !e.Staged {
 		return m.entered(e)
 	}

@@ -76,8 +76,8 @@ type server struct {
 	session    coord.Session
 	registered bool
 	config     string
-	model      changes.Model
-	updates    changes.Set // in its journal
+	model      changes.ModelVersion
+	updates    changes.VersionVector // in its journal
 	cached     manifest.Manifest
 	staged     uint64
 }
@@ -138,7 +138,7 @@ func (w *world) run(words []string) {
 		s.registered = true
 	case "train":
 		if _, err = s.machine.State().Phase(); err == nil {
-			s.updates = s.updates.Union(changes.Set{uint64(name[0]): s.updates[uint64(name[0])] + 1})
+			s.updates = s.updates.Union(changes.VersionVector{uint64(name[0]): s.updates[uint64(name[0])] + 1})
 		}
 	case "follow":
 		if err = w.pass(s, Follow); err == nil {
@@ -202,7 +202,7 @@ func (w *world) start(s *server, options []string) error {
 		}
 	}
 	if !s.Disk {
-		s.model, s.updates = changes.Model{}, nil
+		s.model, s.updates = changes.ModelVersion{}, nil
 	}
 	s.session = coord.Session{ID: fmt.Sprint(w.fresh()), Valid: true}
 	w.step(s, Event{Kind: Opened})
@@ -248,9 +248,9 @@ func (w *world) pass(s *server, begin Kind) (err error) {
 			if r.Away && len(s.updates)+len(s.model.Changes) > 0 {
 				w.say("%s keeps its model until an operator deletes it", s.ID)
 			}
-			s.model, s.updates = changes.Model{Clears: epoch.Number}, nil
+			s.model, s.updates = changes.ModelVersion{Epoch: epoch.Number}, nil
 			if e = (Event{Kind: Switched, Staged: epoch.Marker != 0 && s.staged == epoch.Marker}); e.Staged {
-				s.model.Name, s.model.Changes = epoch.Marker, changes.Set{epoch.Marker: 1}
+				s.model.Name, s.model.Changes = epoch.Marker, changes.VersionVector{epoch.Marker: 1}
 			}
 		case Admit:
 			next, c := w.now, Candidate{Server: s.Server, Own: s.model}
@@ -299,8 +299,8 @@ func (w *world) catchUp(s *server) (err error) {
 			break
 		}
 	}
-	if errors.Is(err, ErrFloor) {
-		w.step(s, Event{Kind: BelowFloor})
+	if errors.Is(err, ErrLowWaterMark) {
+		w.step(s, Event{Kind: BelowLowWaterMark})
 	}
 	if err == nil {
 		w.mix(s, nil)
@@ -309,13 +309,13 @@ func (w *world) catchUp(s *server) (err error) {
 }
 
 // mix combines the updates of the servers that have the master's model, if that is admissible.
-func (w *world) mix(master *server, marker changes.Set) (from []coord.Identity) {
+func (w *world) mix(master *server, marker changes.VersionVector) (from []coord.Identity) {
 	base := master.model
 	if err := w.admission(master).Check(base); err != nil {
 		w.say("no diff is usable")
 		return nil
 	}
-	result := changes.Model{Name: w.fresh(), Clears: base.Clears, Mixes: base.Mixes + 1, Changes: base.Changes.Union(marker)}
+	result := changes.ModelVersion{Name: w.fresh(), Epoch: base.Epoch, Mixes: base.Mixes + 1, Changes: base.Changes.Union(marker)}
 	for _, s := range w.all() {
 		if s.model.Same(base) {
 			from, result.Changes = append(from, s.Identity), result.Changes.Union(s.updates)
@@ -333,7 +333,7 @@ func (w *world) mix(master *server, marker changes.Set) (from []coord.Identity) 
 
 func (w *world) commit(s *server, leave bool) error {
 	c := Commit{Manifest: w.now, Master: s.Server, Leave: leave, Redundant: w.now.Demands(s.updates)}
-	c.From = w.mix(s, changes.Set{w.fresh(): 1})
+	c.From = w.mix(s, changes.VersionVector{w.fresh(): 1})
 	c.Result = s.model.Changes
 	members, err := c.Members(w.registered())
 	if err != nil {
@@ -382,13 +382,13 @@ func (w *world) confirm(entered manifest.Servers) {
 }
 
 func (w *world) show() {
-	w.say("manifest: epoch %d, floor %s, roster %v", w.now.Epoch.Number, vector(w.now.Floor), slices.Sorted(maps.Keys(w.now.Roster)))
+	w.say("manifest: epoch %d, floor %s, roster %v", w.now.Epoch.Number, vector(w.now.LowWaterMark), slices.Sorted(maps.Keys(w.now.Roster)))
 	for _, s := range w.all() {
-		w.say("%s: %s, epoch %d, model %s", s.ID, describe(s.machine.State()), s.model.Clears, vector(s.model.Changes))
+		w.say("%s: %s, epoch %d, model %s", s.ID, describe(s.machine.State()), s.model.Epoch, vector(s.model.Changes))
 	}
 }
 
-func vector(set changes.Set) string {
+func vector(set changes.VersionVector) string {
 	var parts []string
 	for _, run := range slices.Sorted(maps.Keys(set)) {
 		if run < 'a' {

@@ -27,9 +27,9 @@ type State struct {
 
 // The reasons for which a server refuses calls, or a step of the protocol fails.
 var (
-	ErrFloor = fmt.Errorf("%w, so they do not answer calls yet: "+
+	ErrLowWaterMark = fmt.Errorf("%w, so they do not answer calls yet: "+
 		"start its other servers, too, which have it on their disks. If these are lost, run jubatus cluster forget --accept_loss, "+
-		"or start one server with --accept_loss: the cluster then continues with what is left, which can be nothing", outcome.BelowFloor)
+		"or start one server with --accept_loss: the cluster then continues with what is left, which can be nothing", outcome.BelowLowWaterMark)
 	ErrEpoch        = errors.New("the cluster has begun another epoch")
 	ErrForeign      = errors.New("its model belongs to another cluster with the same name")
 	ErrOtherConfig  = errors.New("the cluster has another configuration now: restart this server")
@@ -46,7 +46,7 @@ var (
 	errUnconfirmed = errors.New("it has lost its session, and is checking whether its model is still the cluster's")
 )
 
-// Listed reports whether the server should be in the list of active nodes.
+// Listed reports whether the server should be in the list of active servers.
 func (s State) Listed() bool {
 	return s.Current && s.Admitted && !s.Collecting && !s.Draining && s.Barred == nil
 }
@@ -59,7 +59,7 @@ func (s State) Phase() (name string, refusal error) {
 	case s.Switching:
 		return "switching", ErrEpoch
 	case s.Stuck:
-		return "stuck", ErrFloor
+		return "stuck", ErrLowWaterMark
 	case !s.Current:
 		return "obsolete", ErrNotCurrent
 	case !s.Admitted:

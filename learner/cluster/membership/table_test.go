@@ -26,13 +26,13 @@ func (p position) events() (list []Event) {
 	self := manifest.Server{ID: "a"}
 	roster := map[string]manifest.Member{"a": self.Member()}
 	manifests := []manifest.Manifest{
-		{Legacy: true}, {}, {Roster: roster}, {Roster: roster, Floor: changes.Set{1: 1}},
+		{Legacy: true}, {}, {Roster: roster}, {Roster: roster, LowWaterMark: changes.VersionVector{1: 1}},
 		{Roster: roster, Epoch: manifest.Epoch{Number: 1}}, {Roster: roster, Epoch: manifest.Epoch{Number: 1, Marker: 1}},
 	}
-	for _, k := range []Kind{Accepted, Rejected, Damaged, Copying, Copied, Alone, BelowFloor} {
+	for _, k := range []Kind{Accepted, Rejected, Damaged, Copying, Copied, Alone, BelowLowWaterMark} {
 		list = append(list, Event{Kind: k})
 	}
-	var own changes.Model
+	var own changes.ModelVersion
 	switch p.pending {
 	case Done:
 		list = append(list, Event{Kind: Follow}, Event{Kind: Enter})
@@ -46,7 +46,7 @@ func (p position) events() (list []Event) {
 	case Search:
 		list = append(list, Event{Kind: Searched}, Event{Kind: Searched, Staged: true})
 	case Switch:
-		own.Clears = 1
+		own.Epoch = 1
 		list = append(list, Event{Kind: Switched}, Event{Kind: Switched, Staged: true}, Event{Kind: Switched, Staged: true, Resumed: true})
 	case Admit:
 		list = append(list, Event{Kind: Admitted, Manifest: manifests[2]})
@@ -69,7 +69,7 @@ func TestDocumentedStates(t *testing.T) {
 		from, _ := p.machine.State().Phase()
 		for _, e := range p.events() {
 			next := position{p.machine, e.Session, p.pending}
-			if r := next.machine.Step(e); e.Self.ID != "" && !slices.Contains([]Kind{Accepted, Rejected, Damaged, Copying, Copied, Alone, BelowFloor}, e.Kind) {
+			if r := next.machine.Step(e); e.Self.ID != "" && !slices.Contains([]Kind{Accepted, Rejected, Damaged, Copying, Copied, Alone, BelowLowWaterMark}, e.Kind) {
 				next.pending = r.Do
 			}
 			s := next.machine.State()
@@ -90,7 +90,7 @@ func TestDocumentedStates(t *testing.T) {
 			}
 			m := next.machine.pass
 			key := fmt.Sprint(next.machine.state, next.session.ID, next.pending, m.full, m.session,
-				m.manifest.Legacy, len(m.manifest.Roster), len(m.manifest.Floor), m.manifest.Epoch.Number, m.manifest.Epoch.Marker)
+				m.manifest.Legacy, len(m.manifest.Roster), len(m.manifest.LowWaterMark), m.manifest.Epoch.Number, m.manifest.Epoch.Marker)
 			if !seen[key] {
 				seen[key], queue = true, append(queue, next)
 			}

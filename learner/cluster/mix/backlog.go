@@ -6,10 +6,10 @@ import (
 	"time"
 )
 
-// maxShareDelay is the time within which a node should share an update.
+// maxShareDelay is the time within which a server should share an update.
 const maxShareDelay = 10 * time.Second
 
-// sharingDelayTracker measures how long a node's updates wait until they are shared.
+// sharingDelayTracker measures how long a server's updates wait until they are shared.
 type sharingDelayTracker struct {
 	mu sync.Mutex
 
@@ -67,7 +67,7 @@ func (b *sharingDelayTracker) clear() {
 
 // currentAndSustainedDelay returns how long the oldest unshared update has waited so far, and the sustained delay. For
 // the latter, it takes the longest wait of an update in each of the latest rounds, and returns the smallest of these,
-// so that one slow round does not count. sustained is 0 once the node has had nothing to share for a while.
+// so that one slow round does not count. sustained is 0 once the server has had nothing to share for a while.
 func (b *sharingDelayTracker) currentAndSustainedDelay() (age, sustained time.Duration) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

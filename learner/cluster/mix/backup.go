@@ -24,7 +24,7 @@ const (
 	mixTimeout = 10 * time.Minute
 )
 
-// Client copies models from and to the nodes of a cluster, for tools that make backups.
+// Client copies models from and to the servers of a cluster, for tools that make backups.
 type Client struct {
 	certs *cert.Folder
 	dial  func(ctx context.Context, addr string) (net.Conn, error)
@@ -51,7 +51,7 @@ func (c *Client) newPool(timeout time.Duration) *rpc.Pool {
 // Close closes all connections.
 func (c *Client) Close() { c.pool.Close() }
 
-// Ping returns an error unless the node at addr answers.
+// Ping returns an error unless the server at addr answers.
 func (c *Client) Ping(ctx context.Context, addr string) error {
 	_, err := c.pool.Call(ctx, addr, 0, "__ping__", mpack.AppendArrayHeader(nil, 0))
 	if errors.Is(err, rpc.ErrMethodNotFound) {
@@ -60,7 +60,7 @@ func (c *Client) Ping(ctx context.Context, addr string) error {
 	return err
 }
 
-// Mix makes the nodes of a cluster share what they have learned. The node at addr leads the round.
+// Mix makes the servers of a cluster share what they have learned. The server at addr leads the round.
 func (c *Client) Mix(ctx context.Context, addr string) error {
 	pool := c.newPool(mixTimeout)
 	defer pool.Close()
@@ -75,7 +75,7 @@ func (c *Client) Mix(ctx context.Context, addr string) error {
 	return nil
 }
 
-// Missed returns the addresses of the nodes that have missed the latest MIX. It asks the node at addr, which only knows
+// Missed returns the addresses of the servers that have missed the latest MIX. It asks the server at addr, which only knows
 // them if it has led that MIX.
 func (c *Client) Missed(ctx context.Context, addr string) (missed []string, err error) {
 	result, err := c.pool.Call(ctx, addr, 0, "get_status", mpack.AppendRaw(mpack.AppendArrayHeader(nil, 1), ""))
@@ -85,7 +85,7 @@ func (c *Client) Missed(ctx context.Context, addr string) (missed []string, err 
 
 	d := mpack.Decode(new(mpack.NewReader(result)))
 	d.Map()
-	d.Raw() // skip the key, which is the node's identity
+	d.Raw() // skip the key, which is the server's identity
 	for n := d.Map(); n > 0 && d.Err() == nil; n-- {
 		if key, value := d.String(), d.String(); key == missedStatusKey {
 			missed = strings.Split(value, ",")
@@ -94,20 +94,20 @@ func (c *Client) Missed(ctx context.Context, addr string) (missed []string, err 
 	return missed, d.Err()
 }
 
-// Model returns a packed copy of the model of the node at addr.
+// Model returns a packed copy of the model of the server at addr.
 func (c *Client) Model(ctx context.Context, addr string) ([]byte, error) {
 	model, err := c.transfers.call(ctx, c.pool, addr, "get_model", nil, nil)
 	return model, translateNoMethodError(err)
 }
 
-// Checkpoint returns a copy of the model of the node at addr. Unlike for Model, the node sends a checkpoint that it
+// Checkpoint returns a copy of the model of the server at addr. Unlike for Model, the server sends a checkpoint that it
 // writes for this purpose, so that its clients' calls hardly wait.
 func (c *Client) Checkpoint(ctx context.Context, addr string) ([]byte, error) {
 	model, err := c.transfers.call(ctx, c.pool, addr, "get_checkpoint", nil, nil)
 	return model, translateNoMethodError(err)
 }
 
-// Previous returns a copy of the model that the node at addr had in the given epoch, before its model was last
+// Previous returns a copy of the model that the server at addr had in the given epoch, before its model was last
 // replaced.
 func (c *Client) Previous(ctx context.Context, addr string, epoch uint64) ([]byte, error) {
 	return c.transfers.call(ctx, c.pool, addr, "get_previous", mpack.AppendUint(nil, epoch), nil)
@@ -116,14 +116,14 @@ func (c *Client) Previous(ctx context.Context, addr string, epoch uint64) ([]byt
 // NewGeneration returns the version for a model that replaces that of a whole cluster. Its epoch is the given time in
 // microseconds since 1970, so it is newer than any epoch that a server has had, including servers that are not running
 // at present.
-func NewGeneration(now time.Time) changes.Model {
-	return changes.Model{Name: member.NewName(), Clears: uint64(now.UnixMicro())}
+func NewGeneration(now time.Time) changes.ModelVersion {
+	return changes.ModelVersion{Name: member.NewName(), Epoch: uint64(now.UnixMicro())}
 }
 
-// Load replaces the model of the node at addr by the model file that it reads from file, which has size bytes. The
+// Load replaces the model of the server at addr by the model file that it reads from file, which has size bytes. The
 // argument as is the version to give the new model. Load returns the version that the model has afterwards. The caller
-// must pass the same version to all nodes, and no MIX may run meanwhile.
-func (c *Client) Load(ctx context.Context, addr string, as changes.Model, file io.Reader, size int64) (changes.Model, error) {
+// must pass the same version to all servers, and no MIX may run meanwhile.
+func (c *Client) Load(ctx context.Context, addr string, as changes.ModelVersion, file io.Reader, size int64) (changes.ModelVersion, error) {
 	result, err := c.sendFile(ctx, addr, "load_model", as.Append(nil), file, size)
 	if err != nil {
 		return as, err
@@ -134,14 +134,14 @@ func (c *Client) Load(ctx context.Context, addr string, as changes.Model, file i
 	return as, d.Err()
 }
 
-// Stage sends file to the node at addr ahead of a Load, while the node still answers calls with its old model. That
+// Stage sends file to the server at addr ahead of a Load, while the server still answers calls with its old model. That
 // Load then needs no file. Stage only works in a cluster with a manifest.
-func (c *Client) Stage(ctx context.Context, addr string, as changes.Model, file io.Reader, size int64) error {
+func (c *Client) Stage(ctx context.Context, addr string, as changes.ModelVersion, file io.Reader, size int64) error {
 	_, err := c.sendFile(ctx, addr, "stage_backup", mpack.AppendUint(nil, as.Name), file, size)
 	return err
 }
 
-// sendFile calls method on the node at addr. The argument consists of head and the size bytes of file.
+// sendFile calls method on the server at addr. The argument consists of head and the size bytes of file.
 func (c *Client) sendFile(ctx context.Context, addr, method string, head []byte, file io.Reader, size int64) ([]byte, error) {
 	argument := make([]byte, int64(len(head))+size)
 	copy(argument, head)
@@ -152,12 +152,12 @@ func (c *Client) sendFile(ctx context.Context, addr, method string, head []byte,
 	return result, translateNoMethodError(err)
 }
 
-// ErrMixer is the error for a node that does not use the linear mixer, and therefore cannot send or receive whole
+// ErrMixer is the error for a server that does not use the linear mixer, and therefore cannot send or receive whole
 // models.
 var ErrMixer = errors.New("this is only possible with " + LinearMixer)
 
 func translateNoMethodError(err error) error {
-	// The node supports chunked calls, but not the method that was called through them.
+	// The server supports chunked calls, but not the method that was called through them.
 	if outcome.Has(err, outcome.NoMethod) {
 		return ErrMixer
 	}

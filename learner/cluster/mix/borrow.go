@@ -22,14 +22,14 @@ import (
 //
 //   - A holder borrows the copies of a run that the last result has not continued, just before its next diff.
 //   - A master never combines two diffs that continue the same run.
-//   - A node refuses a result in which another diff has continued a run that it has not shared yet. It then copies a
+//   - A server refuses a result in which another diff has continued a run that it has not shared yet. It then copies a
 //     model, and replays only what that lacks.
 
-// holdsCopies reports whether this node can have copies of other nodes' updates.
+// holdsCopies reports whether this server can have copies of other servers' updates.
 func (m *mixer) holdsCopies() bool { return m.State != nil && m.State.Holds() }
 
-// owed returns the copied changes that no MIX has brought to this node.
-func (m *mixer) owed() changes.Set {
+// owed returns the copied changes that no MIX has brought to this server.
+func (m *mixer) owed() changes.VersionVector {
 	if m.State == nil {
 		return nil
 	}
@@ -53,44 +53,44 @@ func (p *participant) requestRoundsForCopies() {
 	}
 }
 
-// noteAbsentRuns is called after a result has been added to a model with the version before. The caller holds p.diffLock.
-func (p *participant) noteAbsentRuns(before changes.Model) {
+// noteAbsentIncarnations is called after a result has been added to a model with the version before. The caller holds p.diffLock.
+func (p *participant) noteAbsentIncarnations(before changes.ModelVersion) {
 	// A server that takes part continues its run in every round, because making a diff is a record of its journal, too.
 	now := p.replica.Current()
-	p.absentRuns = slices.DeleteFunc(slices.Sorted(maps.Keys(p.owed())), func(run uint64) bool {
-		return now.Changes[run] > before.Changes[run]
+	p.absentIncarnations = slices.DeleteFunc(slices.Sorted(maps.Keys(p.owed())), func(incarnation uint64) bool {
+		return now.Changes[incarnation] > before.Changes[incarnation]
 	})
 
-	wanted := len(p.absentRuns) > 0 && !p.borrowingDeferred.Load()
+	wanted := len(p.absentIncarnations) > 0 && !p.borrowingDeferred.Load()
 	p.wantsToBorrow.Store(wanted)
 	if wanted {
 		p.scheduler.requestRound()
 	}
 }
 
-// wantsAnotherRound is the answer to a chunked put_diff of a node that will borrow in the next round.
+// wantsAnotherRound is the answer to a chunked put_diff of a server that will borrow in the next round.
 var wantsAnotherRound = mpack.AppendBool(nil, true)
 
 var errEarlierRelease = errors.New("a server of an earlier release could count borrowed updates twice")
 
-// borrowForAbsentRuns is called before a diff is made. After an error, the node must not send one. The caller holds
+// borrowForAbsentIncarnations is called before a diff is made. After an error, the server must not send one. The caller holds
 // p.diffLock.
-func (p *participant) borrowForAbsentRuns() error {
+func (p *participant) borrowForAbsentIncarnations() error {
 	if !p.holdsCopies() {
 		return nil
 	}
-	runs, pending := p.absentRuns, len(p.State.Borrowed()) > 0
-	p.absentRuns = nil
-	if len(runs) == 0 && !pending {
+	incarnations, pending := p.absentIncarnations, len(p.State.Borrowed()) > 0
+	p.absentIncarnations = nil
+	if len(incarnations) == 0 && !pending {
 		return nil
 	}
 
-	// Every node of this round has registered before now, so a new reading shows them all.
+	// Every server of this round has registered before now, so a new reading shows them all.
 	err := p.checkAllKnowCopies()
 	p.borrowingDeferred.Store(errors.Is(err, errEarlierRelease))
 	switch {
 	case err != nil && !pending:
-		p.absentRuns = runs
+		p.absentIncarnations = incarnations
 		return nil
 	case errors.Is(err, errEarlierRelease):
 		p.server.Status.Report(membership.Damaged) // only another model is free of the borrowed changes
@@ -99,8 +99,8 @@ func (p *participant) borrowForAbsentRuns() error {
 		return err
 	}
 
-	for _, run := range runs {
-		replayed, err := p.State.Borrow(p.ctx, run)
+	for _, incarnation := range incarnations {
+		replayed, err := p.State.Borrow(p.ctx, incarnation)
 		if err != nil {
 			p.Log.Warn("the copies of another server's updates cannot be replayed: " + err.Error())
 		}
@@ -123,8 +123,8 @@ func (p *participant) checkAllKnowCopies() error {
 	return err
 }
 
-// hasUnsharedChangesOf reports whether a result has changes that would also stay in this node's next diff. Either a holder
-// has borrowed them from this node, or this node has borrowed them. The caller must hold the model's lock.
+// hasUnsharedChangesOf reports whether a result has changes that would also stay in this server's next diff. Either a holder
+// has borrowed them from this server, or this server has borrowed them. The caller must hold the model's lock.
 func (p *participant) hasUnsharedChangesOf(result *changes.Result, includesOwnDiff bool) bool {
 	shared := p.replica.Version()
 	if includesOwnDiff {
@@ -135,14 +135,14 @@ func (p *participant) hasUnsharedChangesOf(result *changes.Result, includesOwnDi
 
 var errOverlap = errors.New("another diff has some of its changes")
 
-// withoutOverlaps returns those of some nodes whose diffs can be added to base together, in the same order. Of two that
+// withoutOverlaps returns those of some servers whose diffs can be added to base together, in the same order. Of two that
 // overlap, it prefers the one with more changes, which is nearly always that of their own server.
-func withoutOverlaps(nodes []coord.Identity, described map[coord.Identity]changes.Diff, base changes.Model) []coord.Identity {
+func withoutOverlaps(nodes []coord.Identity, described map[coord.Identity]changes.Diff, base changes.ModelVersion) []coord.Identity {
 	largestFirst := slices.SortedStableFunc(slices.Values(nodes), func(a, b coord.Identity) int {
 		return cmp.Compare(base.Lacks(described[b].Own), base.Lacks(described[a].Own))
 	})
 
-	var claimed changes.Set
+	var claimed changes.VersionVector
 	overlapping := map[coord.Identity]bool{}
 	for _, id := range largestFirst {
 		own := described[id].Own

@@ -76,11 +76,11 @@ type borrowRound struct {
 }
 
 type borrowState struct {
-	servers     [borrowServers]borrowServer
-	rounds      [borrowRounds]borrowRound
-	made, acked int8
-	floor       int8
-	kills       int8
+	servers      [borrowServers]borrowServer
+	rounds       [borrowRounds]borrowRound
+	made, acked  int8
+	lowWaterMark int8
+	kills        int8
 }
 
 // borrowRules are the bounds of a search, and the rules that it leaves out.
@@ -185,7 +185,7 @@ func (x borrowState) steps(r borrowRules) (all []borrowStep) {
 			step("start", i, 0, func(y *borrowState, s *borrowServer) { s.down = false })
 		}
 		for k := range r.rounds {
-			if x.rounds[k].diffs[i].present && x.rounds[k].diffs[i].of.has >= x.floor {
+			if x.rounds[k].diffs[i].present && x.rounds[k].diffs[i].of.has >= x.lowWaterMark {
 				step("fold on the model of", i, k, func(y *borrowState, _ *borrowServer) { y.fold(k, i, r) })
 			}
 		}
@@ -201,13 +201,13 @@ func (x borrowState) steps(r borrowRules) (all []borrowStep) {
 		x.stepsOfServer(i, r, step)
 	}
 
-	// The checker of the floor's own protocol has shown that no model below it is used afterwards.
+	// The checker of the low-water mark's own protocol has shown that no model below it is used afterwards.
 	survives := slices.ContainsFunc(x.servers[1:], func(s borrowServer) bool { return !s.down })
-	if survives && onAllDisks > x.floor {
+	if survives && onAllDisks > x.lowWaterMark {
 		step("raise the floor", 0, 0, func(y *borrowState, _ *borrowServer) {
-			y.floor = onAllDisks
+			y.lowWaterMark = onAllDisks
 			for i := range y.servers {
-				if s := &y.servers[i]; s.holds <= y.floor {
+				if s := &y.servers[i]; s.holds <= y.lowWaterMark {
 					s.after, s.holds = 0, 0
 				}
 			}
@@ -247,7 +247,7 @@ func (x borrowState) stepsOfServer(i int, r borrowRules, step func(string, int, 
 		})
 	}
 	for j, donor := range x.servers {
-		if !donor.down && donor.model.name != s.model.name && donor.model.has >= x.floor {
+		if !donor.down && donor.model.name != s.model.name && donor.model.has >= x.lowWaterMark {
 			step("copy the model of "+"012"[j:j+1]+" to", i, 0, func(y *borrowState, s *borrowServer) {
 				s.model = donor.model
 				y.replay(i)
@@ -281,7 +281,7 @@ func (x borrowState) fault(r borrowRules) string {
 
 	for first := range 2 {
 		for _, s := range x.servers[first:] {
-			if s.model.has < x.floor {
+			if s.model.has < x.lowWaterMark {
 				continue
 			}
 			content := x.recovered(s.model, first, r)

@@ -15,33 +15,33 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// protocolVersionError is the error for a model from a node that uses another version of the MIX protocol.
+// protocolVersionError is the error for a model from a server that uses another version of the MIX protocol.
 type protocolVersionError struct{ got uint64 }
 
 func (e *protocolVersionError) Error() string {
 	return fmt.Sprintf("MIX protocol version mismatch detected, going down; expected %d, got %d", protocolVersion, e.got)
 }
 
-// catchUp copies the model of another node, if there is one, and mixes to find out whether that model is the latest.
+// catchUp copies the model of another server, if there is one, and mixes to find out whether that model is the latest.
 // The caller must hold the master lock.
 func (m *linearMixer) catchUp(ctx context.Context) error {
 	err := m.tryCopyModelFromPeers(ctx)
-	if !errors.Is(err, membership.ErrFloor) {
+	if !errors.Is(err, membership.ErrLowWaterMark) {
 		return err
 	}
-	if err := m.server.Floor.Lower(ctx); err != nil {
+	if err := m.server.LowWaterMark.Lower(ctx); err != nil {
 		return err
 	}
 	return m.tryCopyModelFromPeers(ctx)
 }
 
-// tryCopyModelFromPeers is one attempt of catchUp. It tries the other nodes in turn, and returns membership.ErrFloor if
+// tryCopyModelFromPeers is one attempt of catchUp. It tries the other servers in turn, and returns membership.ErrFloor if
 // all their models lack changes that the cluster requires of every model.
 func (m *linearMixer) tryCopyModelFromPeers(ctx context.Context) error {
 	if !m.server.Status.State().Stuck {
 		m.Log.Info("start to get model from other server")
 	}
-	list, err := m.master.listNodes(ctx)
+	list, err := m.master.listServers(ctx)
 	if err != nil {
 		return err
 	}
@@ -51,7 +51,7 @@ func (m *linearMixer) tryCopyModelFromPeers(ctx context.Context) error {
 	}
 	from := peersInModelFetchOrder(list, actives, m.Self, rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())))
 	if len(from) == 0 {
-		if err := m.server.Floor.Start(ctx); err != nil {
+		if err := m.server.LowWaterMark.Start(ctx); err != nil {
 			return err
 		}
 		m.Log.Info("no other server available, I become active")
@@ -73,7 +73,7 @@ func (m *linearMixer) tryCopyModelFromPeers(ctx context.Context) error {
 			m.cancel()
 			m.Shutdown()
 			return err
-		case errors.Is(err, membership.ErrFloor):
+		case errors.Is(err, membership.ErrLowWaterMark):
 			below++
 		case errors.Is(err, membership.ErrEpoch):
 			failure = err
@@ -82,12 +82,12 @@ func (m *linearMixer) tryCopyModelFromPeers(ctx context.Context) error {
 		}
 	}
 	if below == len(from) {
-		return membership.ErrFloor
+		return membership.ErrLowWaterMark
 	}
 	return failure
 }
 
-// copyModelFrom replaces this node's model by that of the node from.
+// copyModelFrom replaces this server's model by that of the server from.
 func (m *linearMixer) copyModelFrom(ctx context.Context, from coord.Identity) (err error) {
 	defer recoverAsError(&err)
 	pool := m.newPool()
@@ -116,8 +116,8 @@ func (m *linearMixer) copyModelFrom(ctx context.Context, from coord.Identity) (e
 	})
 }
 
-// fetchPeerColumnDeclarations fetches the column declarations of the model that was just copied from another node. If
-// that node has replaced its model since, they may not fit the copy. That is harmless, because the copy is then
+// fetchPeerColumnDeclarations fetches the column declarations of the model that was just copied from another server. If
+// that server has replaced its model since, they may not fit the copy. That is harmless, because the copy is then
 // outdated and will be replaced, too.
 func (m *linearMixer) fetchPeerColumnDeclarations(ctx context.Context, pool *rpc.Pool, from coord.Identity) (*declarations.Config, error) {
 	state := m.participant.stored.Declarations
@@ -137,7 +137,7 @@ func (m *linearMixer) fetchPeerColumnDeclarations(ctx context.Context, pool *rpc
 	return state.For(learned)
 }
 
-// fetchEpochFromActivePeer returns the epoch of an active node's model, or 0 if none reports it. It fetches the whole
+// fetchEpochFromActivePeer returns the epoch of an active server's model, or 0 if none reports it. It fetches the whole
 // model, because no other call reports the epoch without side effects.
 func (m *linearMixer) fetchEpochFromActivePeer(ctx context.Context) uint64 {
 	actives, err := coord.FetchNodes(ctx, m.Coordinator, coord.ActivesPath(m.Type, m.Name))
@@ -147,14 +147,14 @@ func (m *linearMixer) fetchEpochFromActivePeer(ctx context.Context) uint64 {
 
 	pool := m.newPool()
 	defer pool.Close()
-	for _, id := range otherNodes(actives, m.Self) {
+	for _, id := range otherServers(actives, m.Self) {
 		model, err := m.transfers.call(ctx, pool, id.Addr(), "get_model", compactDiff, nil)
 		if err != nil {
-			// The node has stopped, or runs the original Jubatus, so try the next one.
+			// The server has stopped, or runs the original Jubatus, so try the next one.
 			continue
 		}
 		if described, _, err := readModel(model); err == nil && described != nil {
-			return described.Clears
+			return described.Epoch
 		}
 	}
 	return 0
@@ -176,10 +176,10 @@ func unwrapGetModelResult(result []byte) ([]byte, error) {
 	return r.Raw()
 }
 
-// peersInModelFetchOrder returns the nodes other than self in the order in which to ask them for their model. Those in
+// peersInModelFetchOrder returns the servers other than self in the order in which to ask them for their model. Those in
 // actives come first, because they have the latest model. Within each group, the order is random.
 func peersInModelFetchOrder(nodes, actives []coord.Identity, self coord.Identity, random *rand.Rand) []coord.Identity {
-	all := otherNodes(nodes, self)
+	all := otherServers(nodes, self)
 	random.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
 	rank := func(id coord.Identity) int {
 		if slices.Contains(actives, id) {

@@ -49,7 +49,7 @@ func TestDonors(t *testing.T) {
 			rt.Fatalf("got %v, want %v", got, want)
 		}
 	})
-	// Each active node is sometimes the first.
+	// Each active server is sometimes the first.
 	seen := map[coord.Identity]bool{}
 	random := rand.New(rand.NewPCG(1, 2))
 	for range 100 {

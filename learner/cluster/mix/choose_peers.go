@@ -7,17 +7,17 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 )
 
-// peerStrategy chooses the peers with which the node self exchanges rows in one round of a push mixer. nodes is sorted,
+// peerStrategy chooses the peers with which the server self exchanges rows in one round of a push mixer. servers is sorted,
 // and may lack self.
 type peerStrategy func(nodes []coord.Identity, self coord.Identity) []coord.Identity
 
-// otherNodes returns all nodes but self. It is the strategy of the broadcast mixer.
-func otherNodes(nodes []coord.Identity, self coord.Identity) []coord.Identity {
+// otherServers returns all servers but self. It is the strategy of the broadcast mixer.
+func otherServers(nodes []coord.Identity, self coord.Identity) []coord.Identity {
 	return slices.DeleteFunc(slices.Clone(nodes), func(id coord.Identity) bool { return id == self })
 }
 
-// peersAtHalvingDistances chooses the nodes at a distance of 1/2, 1/4, 1/8… of the list from the
-// node itself, so that an update reaches all n nodes in log n rounds.
+// peersAtHalvingDistances chooses the servers at a distance of 1/2, 1/4, 1/8… of the list from the
+// server itself, so that an update reaches all n servers in log n rounds.
 func peersAtHalvingDistances(nodes []coord.Identity, self coord.Identity) []coord.Identity {
 	n := len(nodes)
 	at := slices.Index(nodes, self)
@@ -33,9 +33,9 @@ func peersAtHalvingDistances(nodes []coord.Identity, self coord.Identity) []coor
 	return peers
 }
 
-// randomPeer chooses one other node uniformly.
+// randomPeer chooses one other server uniformly.
 func randomPeer(nodes []coord.Identity, self coord.Identity) []coord.Identity {
-	all := otherNodes(nodes, self)
+	all := otherServers(nodes, self)
 	if len(all) == 0 {
 		return nil
 	}

@@ -12,7 +12,7 @@ import (
 	_ "github.com/jubatus/jubatus-go/integration/testkit/seeded"
 )
 
-// ids returns the identities of nodes on these ports.
+// ids returns the identities of servers on these ports.
 func ids(ports ...int) []coord.Identity {
 	var list []coord.Identity
 	for _, port := range ports {
@@ -35,9 +35,9 @@ func TestPeers(t *testing.T) {
 		{"skip of one", peersAtHalvingDistances, four[:1], 1111, nil},
 		{"skip of another node", peersAtHalvingDistances, four[:3], 9999, ids(1112)},
 		{"skip of none", peersAtHalvingDistances, nil, 1111, nil},
-		{"others", otherNodes, four, 1113, ids(1111, 1112, 1114)},
-		{"others of another node", otherNodes, four[:2], 9999, four[:2]},
-		{"others of one", otherNodes, four[:1], 1111, nil},
+		{"others", otherServers, four, 1113, ids(1111, 1112, 1114)},
+		{"others of another node", otherServers, four[:2], 9999, four[:2]},
+		{"others of one", otherServers, four[:1], 1111, nil},
 		{"random of one", randomPeer, four[:1], 1111, nil},
 		{"random of two", randomPeer, four[:2], 1111, ids(1112)},
 	}
@@ -59,7 +59,7 @@ func TestPeers(t *testing.T) {
 	}
 }
 
-// Every node has peers, and none is its own, for any number of nodes.
+// Every server has peers, and none is its own, for any number of servers.
 func TestSkipAlwaysFindsPeers(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		n := rapid.IntRange(2, 40).Draw(rt, "n")

@@ -11,8 +11,8 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 )
 
-// compactDiff is the argument of get_diff by which nodes of this implementation ask each other for compact diffs. The
-// original Jubatus ignores the argument. A node that understands it may answer with a Zstandard frame, and may later
+// compactDiff is the argument of get_diff by which servers of this implementation ask each other for compact diffs. The
+// original Jubatus ignores the argument. A server that understands it may answer with a Zstandard frame, and may later
 // receive the mixed diff as such a frame, too.
 var compactDiff = []byte("compact")
 
@@ -54,7 +54,7 @@ func newZstd() *zstd.Encoder {
 	return e
 }
 
-// encodeDiff returns the payload for b, one node's diff. It is compressed, unless the model's diffs are dense arrays.
+// encodeDiff returns the payload for b, one server's diff. It is compressed, unless the model's diffs are dense arrays.
 func (e diffCompressor) encodeDiff(b []byte) []byte {
 	if e.diffsAreDense {
 		return b

@@ -37,7 +37,7 @@ func (w weights) add(label string, from, n int, x float64) {
 	w.table.Move(&v, &s, l, linear.NoLabel, x)
 }
 
-// Nodes that receive compact diffs and nodes that do not have the same model after a MIX,
+// Servers that receive compact diffs and servers that do not have the same model after a MIX,
 // whichever is the master.
 func TestMixCompactDiffs(t *testing.T) {
 	const words = 5000

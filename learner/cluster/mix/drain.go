@@ -18,7 +18,7 @@ func (m *linearMixer) Drain(ctx context.Context) {
 	if !m.awaitInactive(ctx, m.server.Status.Report(membership.Drain).Listed) {
 		return
 	}
-	list, err := m.master.listNodes(ctx)
+	list, err := m.master.listServers(ctx)
 	if err == nil && len(list) > 1 {
 		m.FinishUpdates(ctx)
 		err = m.shareBeforeExit(ctx)
@@ -28,12 +28,12 @@ func (m *linearMixer) Drain(ctx context.Context) {
 	}
 }
 
-// coordinationTimeout is how long a node that shuts down waits for the coordination
+// coordinationTimeout is how long a server that shuts down waits for the coordination
 // service, which may be stopping, too.
 const coordinationTimeout = 2 * time.Second
 
-// awaitInactive waits until removed is closed, which means that the node is no longer listed as active. It returns
-// false after a timeout: the coordination service is then down, and other nodes cannot be found either.
+// awaitInactive waits until removed is closed, which means that the server is no longer listed as active. It returns
+// false after a timeout: the coordination service is then down, and other servers cannot be found either.
 func (m *mixer) awaitInactive(ctx context.Context, removed <-chan struct{}) bool {
 	select {
 	case <-removed:
@@ -44,8 +44,8 @@ func (m *mixer) awaitInactive(ctx context.Context, removed <-chan struct{}) bool
 	return false
 }
 
-// shareBeforeExit mixes until this node has nothing left to share. A round may fail, for example because another node
-// stops at the same time. A node that has missed a MIX first copies another model, and replays its journal into that.
+// shareBeforeExit mixes until this server has nothing left to share. A round may fail, for example because another server
+// stops at the same time. A server that has missed a MIX first copies another model, and replays its journal into that.
 func (m *linearMixer) shareBeforeExit(ctx context.Context) error {
 	waiting, stop := m.master.Answering(ctx)
 	defer stop()

@@ -11,10 +11,10 @@ import (
 	"github.com/jubatus/jubatus-go/coord/records/manifest"
 )
 
-// ReadFloor returns the changes that all models of the cluster typ/name must contain, and the version of the
+// ReadLowWaterMark returns the changes that all models of the cluster typ/name must contain, and the version of the
 // coordination node that stores them. It creates that node if necessary.
-func ReadFloor(ctx context.Context, c coord.Coordinator, typ, name string) (f changes.Floor, version int64, err error) {
-	path := coord.FloorPath(typ, name)
+func ReadLowWaterMark(ctx context.Context, c coord.Coordinator, typ, name string) (f changes.LowWaterMark, version int64, err error) {
+	path := coord.LowWaterMarkPath(typ, name)
 	node, err := c.Get(ctx, path)
 	if errors.Is(err, coord.ErrNoNode) {
 		if err = coord.CreateDirs(ctx, c, path); err == nil {
@@ -25,14 +25,14 @@ func ReadFloor(ctx context.Context, c coord.Coordinator, typ, name string) (f ch
 		return f, 0, fmt.Errorf("find out which changes models must have: %w", err)
 	}
 	m, err := manifest.Parse(node.Data)
-	return m.LegacyFloor(), node.Version, err
+	return m.LegacyLowWaterMark(), node.Version, err
 }
 
 // First returns the version for the empty model with which a new server of the cluster typ/name begins.
 //
 // fits reports whether a model that was learned with the configuration other stays valid with config. If the cluster's
 // earlier models do not, the returned version is newer than theirs, so that no server uses them again.
-func First(ctx context.Context, c coord.Coordinator, typ, name, config string, fits func(other string) bool) (changes.Model, error) {
+func First(ctx context.Context, c coord.Coordinator, typ, name, config string, fits func(other string) bool) (changes.ModelVersion, error) {
 	r, err := manifest.Store{Coordinator: c, Type: typ, Name: name}.Update(ctx, func(m manifest.Manifest, _ manifest.Servers) (manifest.Manifest, error) {
 		// Only a cluster without a manifest (Legacy) needs a new epoch here, and only if its configuration has changed
 		// incompatibly. A cluster with a manifest handles a new configuration when it enters an epoch.
@@ -40,15 +40,15 @@ func First(ctx context.Context, c coord.Coordinator, typ, name, config string, f
 			return m, nil
 		}
 		actives, err := coord.FetchNodes(ctx, c, coord.ActivesPath(typ, name))
-		m.Floor, m.Epoch.Config = nil, config
+		m.LowWaterMark, m.Epoch.Config = nil, config
 		// Begin a new epoch only if no server is active. If one is, its model already has the new configuration.
 		if len(actives) == 0 {
-			m.Epoch.Number = max(m.Epoch.Number+1, NewGeneration(time.Now()).Clears)
+			m.Epoch.Number = max(m.Epoch.Number+1, NewGeneration(time.Now()).Epoch)
 		}
 		return m, err
 	})
 	if err != nil {
-		return changes.Model{}, fmt.Errorf("begin with an empty model: %w", err)
+		return changes.ModelVersion{}, fmt.Errorf("begin with an empty model: %w", err)
 	}
-	return changes.Model{Clears: r.Epoch.Number}, nil
+	return changes.ModelVersion{Epoch: r.Epoch.Number}, nil
 }

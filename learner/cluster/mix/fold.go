@@ -37,10 +37,10 @@ func splitMsgpackArray(payload []byte, n int, shape error) ([][]byte, error) {
 	return parts, nil
 }
 
-// foldDiffs combines the diffs of nodes, in that order, and returns the result with the nodes that have contributed to
+// foldDiffs combines the diffs of servers, in that order, and returns the result with the servers that have contributed to
 // it. Both are nil if none has.
 //
-// get yields a diff or an error for each node that it is given. Only one diff is in memory at a time. Nodes without a
+// get yields a diff or an error for each server that it is given. Only one diff is in memory at a time. Servers without a
 // valid diff are left out, and reject is called for each invalid diff. If a part of an invalid diff was already added
 // to the result, foldDiffs starts over, and fetches all other diffs again.
 func foldDiffs(mixables []engine.Mixable, nodes []coord.Identity, get func([]coord.Identity) iter.Seq2[[]byte, error],
@@ -49,7 +49,7 @@ func foldDiffs(mixables []engine.Mixable, nodes []coord.Identity, get func([]coo
 		a, added, partial := newDiffAccumulator(mixables), 0, false
 		for diff, err := range get(nodes) {
 			if err == nil {
-				if partial, err = a.addNodeDiff(diff); err == nil {
+				if partial, err = a.addServerDiff(diff); err == nil {
 					added++
 					continue
 				}
@@ -61,7 +61,7 @@ func foldDiffs(mixables []engine.Mixable, nodes []coord.Identity, get func([]coo
 			}
 		}
 		switch {
-		// An invalid diff has been partly added to the sums, so start again without the node that sent it.
+		// An invalid diff has been partly added to the sums, so start again without the server that sent it.
 		case partial:
 		case added == 0:
 			return nil, nil
@@ -71,7 +71,7 @@ func foldDiffs(mixables []engine.Mixable, nodes []coord.Identity, get func([]coo
 	}
 }
 
-// diffAccumulator sums up the diffs of several nodes.
+// diffAccumulator sums up the diffs of several servers.
 type diffAccumulator struct {
 	mixables []engine.Mixable
 
@@ -96,9 +96,9 @@ func newDiffAccumulator(mixables []engine.Mixable) *diffAccumulator {
 	return a
 }
 
-// addNodeDiff adds one node's diff. If it returns an error and partial is true, a part of the diff is in the sums, and
+// addServerDiff adds one server's diff. If it returns an error and partial is true, a part of the diff is in the sums, and
 // the accumulator must not be used anymore.
-func (a *diffAccumulator) addNodeDiff(diff []byte) (partial bool, err error) {
+func (a *diffAccumulator) addServerDiff(diff []byte) (partial bool, err error) {
 	parts, err := splitDiffByMixable(diff, a.mixables)
 	if err != nil {
 		return false, err
@@ -123,7 +123,7 @@ func (a *diffAccumulator) addNodeDiff(diff []byte) (partial bool, err error) {
 	return false, nil
 }
 
-// addPart adds a node's diff for one mixable to its fold. supplement is nil if the diff has none.
+// addPart adds a server's diff for one mixable to its fold. supplement is nil if the diff has none.
 func (a *diffAccumulator) addPart(f engine.Fold, diff, supplement []byte) error {
 	r := mpack.NewReader(diff)
 	supplemented, ok := f.(engine.SupplementedFold)

@@ -136,7 +136,7 @@ func TestFoldLeavesOut(t *testing.T) {
 		mixed, rejected := foldAll(newModel().mixables(), all)
 		clean := newDiffAccumulator(newModel().mixables())
 		for _, d := range good {
-			if _, err := clean.addNodeDiff(d); err != nil {
+			if _, err := clean.addServerDiff(d); err != nil {
 				rt.Fatal(err)
 			}
 		}

@@ -20,11 +20,11 @@ import (
 // protocolVersion is the first element of the result of get_model. It must equal that of the original Jubatus.
 const protocolVersion = 1
 
-// peerRetryDelay is how long a node waits before it retries something that failed because other nodes were not ready.
+// peerRetryDelay is how long a server waits before it retries something that failed because other servers were not ready.
 const peerRetryDelay = 50 * time.Millisecond
 
-// linearMixer implements Mixer with rounds that one node, the holder of the master lock, leads for the whole cluster.
-// It decides when this node leads a round, copies another node's model, or commits pending changes of the cluster.
+// linearMixer implements Mixer with rounds that one server, the holder of the master lock, leads for the whole cluster.
+// It decides when this server leads a round, copies another server's model, or commits pending changes of the cluster.
 type linearMixer struct {
 	*mixer
 	master      *master
@@ -34,18 +34,18 @@ type linearMixer struct {
 	// sessionChanged signals changes of the coordination session. Only the mixer's goroutine reads it.
 	sessionChanged <-chan struct{}
 
-	// tenure is the latest period in which this node has kept the master lock between rounds, or nil.
+	// tenure is the latest period in which this server has kept the master lock between rounds, or nil.
 	tenure atomic.Pointer[lockTenure]
 
-	// lastRoundComplete is set if the latest round that this node has led succeeded, and included a diff with a model
-	// version from every node. roundLock guards it.
+	// lastRoundComplete is set if the latest round that this server has led succeeded, and included a diff with a model
+	// version from every server. roundLock guards it.
 	lastRoundComplete bool
 
 	// lastRoundLeftCopies is roundResult.leftCopies of that round. roundLock guards it.
 	lastRoundLeftCopies bool
 }
 
-func newLinearMixer(s Settings, n Node) *linearMixer {
+func newLinearMixer(s Settings, n Server) *linearMixer {
 	base := newMixer(s, n)
 	base.scheduler.sharesPromptly = s.Prompt
 	p := newParticipant(base)
@@ -64,19 +64,19 @@ func newLinearMixer(s Settings, n Node) *linearMixer {
 		SettleScratch: func(e engine.Engine) error { return markAllShared(e.Mixables()) },
 		Master:        m.master, Mix: m.leadRoundCarryingBroadcasts, CatchUp: m.catchUp, Dial: m.newPeerCaller, Limit: m.CallTimeout(),
 	}
-	floor := member.FloorOptions{Period: s.FloorPeriod, AcceptLoss: s.AcceptLoss}
+	mark := member.LowWaterMarkOptions{Period: s.LowWaterMarkPeriod, AcceptLoss: s.AcceptLoss}
 	if n.State != nil {
-		parts.Disk, floor.Config = n.State, n.State.Text
+		parts.Disk, mark.Config = n.State, n.State.Text
 	}
-	m.server.Attach(parts, floor)
+	m.server.Attach(parts, mark)
 	m.server.ActiveEpoch = m.fetchEpochFromActivePeer
 	m.registerManualMixMethod(m.mixOnRequest)
-	m.Server.HandleUnbounded(askKeeperMethod, m.handleAskLockHolder)
+	m.RPC.HandleUnbounded(askKeeperMethod, m.handleAskLockHolder)
 	p.registerMethods()
 	return m
 }
 
-// onStateChange is called after the node's membership state has changed. It wakes the mixer's loop, so that the loop
+// onStateChange is called after the server's membership state has changed. It wakes the mixer's loop, so that the loop
 // looks for work that is due. An idle mixer (see canSleepUntilWoken) is only woken if check is true.
 func (m *linearMixer) onStateChange(check bool) {
 	m.master.stopWaitingIfUnneeded()
@@ -85,7 +85,7 @@ func (m *linearMixer) onStateChange(check bool) {
 	}
 }
 
-// newPeerCaller returns a function that calls other nodes, transferring large payloads in chunks, and a second function
+// newPeerCaller returns a function that calls other servers, transferring large payloads in chunks, and a second function
 // that closes the connections of the first.
 func (m *linearMixer) newPeerCaller() (member.Caller, func()) {
 	pool := m.newPool()
@@ -100,7 +100,7 @@ func (m *linearMixer) Start(ctx context.Context) error {
 	if err := coord.CreateDirs(ctx, m.Coordinator, actives); err != nil {
 		return err
 	}
-	// Load the list of nodes now, so that the view has it cached during an outage of the coordination service.
+	// Load the list of servers now, so that the view has it cached during an outage of the coordination service.
 	if _, err := m.View.Nodes(ctx, coord.NodesPath(m.Type, m.Name)); err != nil {
 		return err
 	}
@@ -126,8 +126,8 @@ func (m *linearMixer) Start(ctx context.Context) error {
 func (m *linearMixer) hasUnsharedRestoredUpdates() (found bool) {
 	if m.State != nil {
 		m.withReadLock(func() {
-			for run, last := range m.State.Updates() {
-				found = found || !m.replica.Version().Changes.Has(run, last)
+			for incarnation, last := range m.State.Updates() {
+				found = found || !m.replica.Version().Changes.Has(incarnation, last)
 			}
 		})
 	}
@@ -159,12 +159,12 @@ func (m *linearMixer) Status(set func(key, value string)) {
 	}
 }
 
-// run mixes when a MIX is due, and copies the model of another node if this
-// node's is not current.
+// run mixes when a MIX is due, and copies the model of another server if this
+// server's is not current.
 func (m *linearMixer) run() {
 	m.sessionChanged = m.Coordinator.SessionChanges(m.ctx)
 	// A closed channel stands for "due now". A timer of zero duration would do, but under testing/synctest, Go 1.26
-	// runs all such timers in one context of the race detector, which crashes if two nodes select at the same time.
+	// runs all such timers in one context of the race detector, which crashes if two servers select at the same time.
 	now := make(chan time.Time)
 	close(now)
 	for due := (<-chan time.Time)(now); ; {
@@ -188,7 +188,7 @@ func (m *linearMixer) run() {
 			continue
 		}
 		pause := m.scheduler.timeUntilCheck()
-		// A MIX can be due although this loop must not lead it: while the node shuts down, Drain leads the last one.
+		// A MIX can be due although this loop must not lead it: while the server shuts down, Drain leads the last one.
 		// Sleep in that case, or this loop would spin.
 		if pause <= 0 && !m.needsMasterLock() {
 			pause = checkInterval
@@ -200,13 +200,13 @@ func (m *linearMixer) run() {
 }
 
 // canSleepUntilWoken reports whether the mixer needs no timer, because no work can become due merely as time passes. It
-// is still woken by the first update, by every change of the node's state, and by a manifest that asks for a commit.
+// is still woken by the first update, by every change of the server's state, and by a manifest that asks for a commit.
 func (m *linearMixer) canSleepUntilWoken() bool {
 	s := m.server.Status.State()
 	return !m.scheduler.hasPendingWork() && s.Current && !s.Missed && !m.server.Member.Cached().Uncommitted
 }
 
-// runDueTasksAsMaster takes the master lock and does the work that is due: a commit, a MIX, or copying another node's
+// runDueTasksAsMaster takes the master lock and does the work that is due: a commit, a MIX, or copying another server's
 // model. If that fails, it returns how long to wait before the next attempt.
 func (m *linearMixer) runDueTasksAsMaster() time.Duration {
 	if !m.Coordinator.Session().Valid {
@@ -221,11 +221,11 @@ func (m *linearMixer) runDueTasksAsMaster() time.Duration {
 	switch {
 	case err == nil || m.ctx.Err() != nil:
 		return 0
-	case errors.Is(err, errNodesMissing), errors.Is(err, membership.ErrEpoch):
+	case errors.Is(err, errServersMissing), errors.Is(err, membership.ErrEpoch):
 		return peerRetryDelay
-	case errors.Is(err, membership.ErrFloor):
-		if t := m.server.Status.Report(membership.BelowFloor); t.After.Stuck && !t.Before.Stuck {
-			m.Log.Error(membership.ErrFloor.Error())
+	case errors.Is(err, membership.ErrLowWaterMark):
+		if t := m.server.Status.Report(membership.BelowLowWaterMark); t.After.Stuck && !t.Before.Stuck {
+			m.Log.Error(membership.ErrLowWaterMark.Error())
 		}
 		return checkInterval
 	default:
@@ -234,7 +234,7 @@ func (m *linearMixer) runDueTasksAsMaster() time.Duration {
 	}
 }
 
-// commitMixOrCatchUpIfDue commits pending changes of the cluster, leads a MIX, and copies another node's model, each
+// commitMixOrCatchUpIfDue commits pending changes of the cluster, leads a MIX, and copies another server's model, each
 // only if it is due. The caller must hold the master lock.
 func (m *linearMixer) commitMixOrCatchUpIfDue(ctx context.Context) error {
 	if m.server.Protocol.CommitDue() {
@@ -249,8 +249,8 @@ func (m *linearMixer) commitMixOrCatchUpIfDue(ctx context.Context) error {
 			return m.holdLockAcrossRounds(ctx, began)
 		}
 		// Return the error, with one exception: if all models lack changes that the cluster requires (ErrFloor), and
-		// this node's model is not the latest, continue with catchUp below.
-		if err != nil && (m.isModelCurrent() || !errors.Is(err, membership.ErrFloor)) {
+		// this server's model is not the latest, continue with catchUp below.
+		if err != nil && (m.isModelCurrent() || !errors.Is(err, membership.ErrLowWaterMark)) {
 			return err
 		}
 	}
@@ -267,7 +267,7 @@ func (m *linearMixer) isModelCurrent() bool { return m.server.Status.State().Cur
 func (m *linearMixer) isMixDue() bool { return m.server.Status.State().Missed || m.scheduler.isDue() }
 
 // needsMasterLock reports whether the mixer's loop has a reason to take the master lock. It does not consider a
-// client's do_mix or the last MIX before the node stops, both of which take the lock themselves.
+// client's do_mix or the last MIX before the server stops, both of which take the lock themselves.
 func (m *linearMixer) needsMasterLock() bool {
 	s := m.server.Status.State()
 	if s.Draining || s.Barred != nil {
@@ -284,7 +284,7 @@ func (m *linearMixer) mixOnRequest(ctx context.Context) error {
 	return m.master.Lead(ctx, m.mixUntilAllShared)
 }
 
-// mix leads a round of MIX, and a second one if a holder has updates of a node that has missed the first. The caller must
+// mix leads a round of MIX, and a second one if a holder has updates of a server that has missed the first. The caller must
 // hold the master lock.
 func (m *linearMixer) mix(ctx context.Context) error {
 	_, err := m.leadRoundCarryingBroadcasts(ctx, nil)
@@ -297,7 +297,7 @@ func (m *linearMixer) mix(ctx context.Context) error {
 // leadRoundCarryingBroadcasts leads one round of MIX. If the function seal is not nil, the broadcast updates that it
 // returns are distributed with the round's result, so that all servers apply them at the same point.
 func (m *linearMixer) leadRoundCarryingBroadcasts(ctx context.Context, seal func(member.Round) []engine.Change) (r member.Round, err error) {
-	if r.Nodes, err = m.master.listNodes(ctx); err != nil {
+	if r.Nodes, err = m.master.listServers(ctx); err != nil {
 		return r, err
 	}
 	m.logRoundMessage("got ZooKeeper lock, starting mix")
@@ -310,13 +310,13 @@ func (m *linearMixer) leadRoundCarryingBroadcasts(ctx context.Context, seal func
 	return r, err
 }
 
-// leadRound leads a round of MIX among the nodes in r.Nodes, and fills in the rest of r. It leaves out the diffs of
-// nodes whose models lack changes that the cluster requires of every model.
+// leadRound leads a round of MIX among the servers in r.Nodes, and fills in the rest of r. It leaves out the diffs of
+// servers whose models lack changes that the cluster requires of every model.
 func (m *linearMixer) leadRound(ctx context.Context, r *member.Round, seal func(member.Round) []engine.Change) (err error) {
 	if err := m.master.checkStillMaster(ctx); err != nil {
 		return err
 	}
-	if r.Reading, err = m.server.Floor.Read(ctx); err != nil {
+	if r.Reading, err = m.server.LowWaterMark.Read(ctx); err != nil {
 		return err
 	}
 	p := roundPlan{modelVersionFilter: r.Reading, nodes: r.Nodes, checkMaster: m.master.checkStillMaster}
@@ -338,7 +338,7 @@ func (m *linearMixer) leadRound(ctx context.Context, r *member.Round, seal func(
 	case err != nil:
 		return err
 	case seal == nil && m.lastRoundComplete:
-		m.server.Floor.Raise(ctx, r.Reading, o.diffs)
+		m.server.LowWaterMark.Raise(ctx, r.Reading, o.diffs)
 	}
 	return m.master.checkStillMaster(ctx)
 }

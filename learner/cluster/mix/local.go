@@ -9,11 +9,11 @@ import (
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
-// callLocal calls method, one of this node's own methods for MIX, without a connection. The method must return a
+// callLocal calls method, one of this server's own methods for MIX, without a connection. The method must return a
 // payload whose release function is nil, because callLocal never calls it.
 //
 // The method runs in a goroutine of its own, because it may wait for a hung disk, and the master must then be able to
-// give up its lock. As in a call by another node, the timeout limit only applies until the method has locked the model.
+// give up its lock. As in a call by another server, the timeout limit only applies until the method has locked the model.
 func (t *chunkedTransfers) callLocal(ctx context.Context, method string, argument []byte, limit time.Duration) ([]byte, error) {
 	x := &chunkedTransfer{modelLocked: make(chan struct{}), done: make(chan struct{})}
 	started := t.tryRunInBackground(func() {
@@ -43,7 +43,7 @@ func (t *chunkedTransfers) callLocal(ctx context.Context, method string, argumen
 	}
 }
 
-// callSelf calls one of this node's own methods for MIX with the usual timeout. It gives up if the node withdraws from
+// callSelf calls one of this server's own methods for MIX with the usual timeout. It gives up if the server withdraws from
 // the cluster meanwhile.
 func (m *mixer) callSelf(ctx context.Context, method string, argument []byte) ([]byte, error) {
 	return m.server.Watched.Call(ctx, m.Self.Addr(), func(ctx context.Context) ([]byte, error) {

@@ -14,7 +14,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/cluster/membership"
 )
 
-// master acquires and releases the cluster's master lock for this node. It implements member.Master.
+// master acquires and releases the cluster's master lock for this server. It implements member.Master.
 type master struct {
 	*mixer
 	lock *coord.Lock
@@ -24,10 +24,10 @@ type master struct {
 
 	mu sync.Mutex
 
-	// loggedMissing is set once this node has logged that it is waiting for other nodes to register again.
+	// loggedMissing is set once this server has logged that it is waiting for other servers to register again.
 	loggedMissing bool
 
-	// cancelWaitIfUnneeded is set while this node waits for the lock. It ends the wait if the lock is no longer needed.
+	// cancelWaitIfUnneeded is set while this server waits for the lock. It ends the wait if the lock is no longer needed.
 	cancelWaitIfUnneeded func()
 }
 
@@ -47,7 +47,7 @@ func (m *master) Try(waiting, working context.Context, needed func() bool, do fu
 	return m.tryWithLock(waiting, working, masterTask{needed: needed, do: do})
 }
 
-// masterTask is work for which a node needs the master lock. needed reports whether it still has to be done.
+// masterTask is work for which a server needs the master lock. needed reports whether it still has to be done.
 type masterTask struct {
 	needed func() bool
 	do     func(ctx context.Context) error
@@ -68,9 +68,9 @@ func (m *master) tryWithLock(waiting, working context.Context, t masterTask) (er
 	if !m.Coordinator.Session().Valid {
 		return coord.ErrNoSession
 	}
-	// A round would fail while nodes are missing. Check for that first, because taking the master lock costs writes to
+	// A round would fail while servers are missing. Check for that first, because taking the master lock costs writes to
 	// the coordination service.
-	if _, err := m.listNodes(waiting); err != nil {
+	if _, err := m.listServers(waiting); err != nil {
 		return err
 	}
 	if got, err := m.waitForLock(waiting, t.needed); !got {
@@ -92,7 +92,7 @@ func (m *master) Lead(ctx context.Context, do func(context.Context) error) error
 	always := func() bool { return true }
 	for {
 		err := m.Try(ctx, m.ctx, always, do)
-		if !errors.Is(err, errNodesMissing) {
+		if !errors.Is(err, errServersMissing) {
 			return err
 		}
 		if !wait.Sleep(ctx, peerRetryDelay) {
@@ -148,7 +148,7 @@ func (m *master) waitForLock(ctx context.Context, needed func() bool) (bool, err
 	return got, err
 }
 
-// errNotNeeded ends the wait for the master lock if another node has meanwhile done the work for which this one needed
+// errNotNeeded ends the wait for the master lock if another server has meanwhile done the work for which this one needed
 // it.
 var errNotNeeded = errors.New("the lock is no longer needed")
 
@@ -171,7 +171,7 @@ func (m *master) stopWaitingIfUnneeded() {
 // errLockLost stops a master that may have lost its lock, so that two masters never distribute results at once.
 var errLockLost = errors.New("the lock for MIX is lost")
 
-// checkStillMaster returns an error unless this node is certain to still be the master.
+// checkStillMaster returns an error unless this server is certain to still be the master.
 func (m *master) checkStillMaster(ctx context.Context) error {
 	switch {
 	case ctx.Err() != nil:
@@ -182,14 +182,14 @@ func (m *master) checkStillMaster(ctx context.Context) error {
 	return nil
 }
 
-var errNodesMissing = errors.New("servers are not registered again yet")
+var errServersMissing = errors.New("servers are not registered again yet")
 
-// listNodes returns the cluster's nodes, sorted by name.
+// listServers returns the cluster's servers, sorted by name.
 //
-// It returns an error if some are known to be missing, because a node that is left out of a MIX falls behind and must
-// copy a whole model. The list must therefore contain this node. After an outage of the coordination service, it must
-// also contain all nodes from before the outage, so listNodes fails while they are still registering again.
-func (m *master) listNodes(ctx context.Context) ([]coord.Identity, error) {
+// It returns an error if some are known to be missing, because a server that is left out of a MIX falls behind and must
+// copy a whole model. The list must therefore contain this server. After an outage of the coordination service, it must
+// also contain all servers from before the outage, so listServers fails while they are still registering again.
+func (m *master) listServers(ctx context.Context) ([]coord.Identity, error) {
 	draining := m.server.Status.State().Draining
 	if draining {
 		var cancel context.CancelFunc
@@ -206,9 +206,9 @@ func (m *master) listNodes(ctx context.Context) ([]coord.Identity, error) {
 		return nil, err
 	}
 	if draining {
-		// A draining node cannot wait for missing nodes, and its own entry may have been deleted, so use all known
-		// nodes.
-		return unionOfNodes(list, append(slices.Clone(known), m.Self)), nil
+		// A draining server cannot wait for missing servers, and its own entry may have been deleted, so use all known
+		// servers.
+		return unionOfServers(list, append(slices.Clone(known), m.Self)), nil
 	}
 	if !slices.Contains(list, m.Self) {
 		return nil, membership.ErrUnregistered
@@ -222,20 +222,20 @@ func (m *master) listNodes(ctx context.Context) ([]coord.Identity, error) {
 		m.Log.Info("waiting for servers to be registered again", "servers", missing)
 	}
 	if len(missing) > 0 {
-		return nil, errNodesMissing
+		return nil, errServersMissing
 	}
 	return list, nil
 }
 
-// unionOfNodes returns the nodes in either list, sorted by name.
-func unionOfNodes(a, b []coord.Identity) []coord.Identity {
+// unionOfServers returns the servers in either list, sorted by name.
+func unionOfServers(a, b []coord.Identity) []coord.Identity {
 	all := slices.Concat(a, b)
 	slices.SortFunc(all, func(x, y coord.Identity) int { return strings.Compare(x.String(), y.String()) })
 	return slices.Compact(all)
 }
 
 // Answering implements member.Master. It returns a context that is canceled as soon as the coordination service fails
-// to confirm this node's session in time. stop ends these checks.
+// to confirm this server's session in time. stop ends these checks.
 func (m *master) Answering(ctx context.Context) (answering context.Context, stop func()) {
 	answering, cancel := context.WithCancel(ctx)
 	return answering, wait.Go(answering, func(ctx context.Context) {

@@ -21,7 +21,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// sink is a node that needs hardly any memory: all sinks send the same diff, and forget what
+// sink is a server that needs hardly any memory: all sinks send the same diff, and forget what
 // they receive.
 type sink struct {
 	diff  []byte // as in the result of get_diff
@@ -112,7 +112,7 @@ func (s *sink) answer(w io.Writer, r *bufio.Reader) bool {
 	return err == nil
 }
 
-// part appends the next part of the diff, with at most size bytes. A master asks for none while the node awaits its turn.
+// part appends the next part of the diff, with at most size bytes. A master asks for none while the server awaits its turn.
 func (s *sink) part(b []byte, id uint64, size int) []byte {
 	from := s.sent[id]
 	to := min(from+min(size, sinkPart), len(s.diff))
@@ -170,7 +170,7 @@ func object(r *bufio.Reader) any {
 	return int(n)
 }
 
-// A node that stops in the middle of a transfer does not keep the others from mixing.
+// A server that stops in the middle of a transfer does not keep the others from mixing.
 func TestNodeStopsDuringMix(t *testing.T) {
 	diff := mpack.AppendMapHeader([]byte{0x91}, 30_000)
 	for i := range 30_000 {
@@ -218,7 +218,7 @@ func (f *latestFold) Add(r *mpack.Reader) error {
 	return err
 }
 
-// The memory of the master does not depend on the number of nodes.
+// The memory of the master does not depend on the number of servers.
 func TestMasterMemory(t *testing.T) {
 	need.CI(t)
 	const nodes, size = 20, 4 << 20

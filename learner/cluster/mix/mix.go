@@ -26,14 +26,14 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// Mixer shares one node's model. Updated and Status may be called as soon as
+// Mixer shares one server's model. Updated and Status may be called as soon as
 // New has returned, also concurrently.
 type Mixer interface {
-	// Start starts mixing. The node must be registered.
+	// Start starts mixing. The server must be registered.
 	Start(ctx context.Context) error
-	// Drain prepares the node for Stop. It removes the node from the list of active nodes, waits until its updates have
+	// Drain prepares the server for Stop. It removes the server from the list of active servers, waits until its updates have
 	// ended, and shares what is not shared yet, as far as that is possible before ctx is done. If there is no other
-	// node, it returns at once.
+	// server, it returns at once.
 	Drain(ctx context.Context)
 	// Stop stops the mixer and waits for all rounds to end. It may be called
 	// without Start.
@@ -43,7 +43,7 @@ type Mixer interface {
 	// Replaced must be called when a client has loaded or cleared the model, before the
 	// call is answered.
 	Replaced()
-	// Active reports whether the node is in the list of active nodes.
+	// Active reports whether the server is in the list of active servers.
 	Active() bool
 	// Status calls set with the mixer's entries of get_status.
 	Status(set func(key, value string))
@@ -62,29 +62,29 @@ type Settings struct {
 	// IntervalCount is the number of updates after which a round begins at once. Zero disables this condition.
 	IntervalCount int
 
-	// InterconnectTimeout limits each call to another node, in seconds.
+	// InterconnectTimeout limits each call to another server, in seconds.
 	InterconnectTimeout int
 
 	// AcceptLoss lets the cluster continue with the newest model that is left, even if that lacks changes which its
 	// servers once had on disk.
 	AcceptLoss bool
-	// FloorPeriod is how often, at most, a node raises the cluster's low-water mark: the set of changes that every
+	// LowWaterMarkPeriod is how often, at most, a server raises the cluster's low-water mark: the set of changes that every
 	// model must contain. Each raise lets the servers delete old records of their journals. Zero means one minute.
-	FloorPeriod time.Duration
+	LowWaterMarkPeriod time.Duration
 
 	// Prompt makes the linear mixer share updates as soon as possible, with at most one round a second, instead of
 	// following IntervalSec and IntervalCount.
 	Prompt bool
 }
 
-// CallTimeout returns the time limit of a call to another node.
+// CallTimeout returns the time limit of a call to another server.
 func (s *Settings) CallTimeout() time.Duration {
 	return time.Duration(s.InterconnectTimeout) * time.Second
 }
 
-// Node is the node whose model a mixer shares, and its place in the cluster.
-type Node struct {
-	// Type and Name identify the cluster, and Self this node in it.
+// Server describes the server whose model a mixer shares, and its place in the cluster.
+type Server struct {
+	// Type and Name identify the cluster, and Self this server in it.
 	Type, Name string
 	Self       coord.Identity
 
@@ -97,32 +97,32 @@ type Node struct {
 	// Model guards Engine and Shared.
 	Model *sync.RWMutex
 
-	// Server is where New registers the methods for other nodes.
-	Server *rpc.Server
+	// RPC is where New registers the methods for other servers.
+	RPC *rpc.Server
 
-	// Shared is the version of the model: what it has in common with those of the other nodes.
-	Shared *changes.Model
-	// State journals this node's changes. It is nil if the node has no state directory.
+	// Version is the version of the model: what it has in common with those of the other servers.
+	Version *changes.ModelVersion
+	// State journals this server's changes. It is nil if the server has no state directory.
 	State *durable.Store
-	// Ready returns an error while the node must not take part in a MIX, for example because it is still restoring its
+	// Ready returns an error while the server must not take part in a MIX, for example because it is still restoring its
 	// model from State.
 	Ready func() error
 
-	// FinishUpdates is called before the last MIX, when the node is no longer
+	// FinishUpdates is called before the last MIX, when the server is no longer
 	// listed as active. It waits until no client updates the model.
 	FinishUpdates func(ctx context.Context)
 
 	// Load replaces the model by the one in file. While it holds the model's lock, it passes the old model's version to
 	// the callback replaced, which returns the version for the new model.
-	Load func(file []byte, replaced func(before changes.Model) changes.Model) error
+	Load func(file []byte, replaced func(before changes.ModelVersion) changes.ModelVersion) error
 
 	// Membership lets the mixer follow the cluster's manifest. It is nil if the cluster has none.
 	Membership *member.Server
 
-	// Shutdown stops the node. It is called if the cluster uses another version of the MIX protocol.
+	// Shutdown stops the server. It is called if the cluster uses another version of the MIX protocol.
 	Shutdown func()
 
-	// Dial connects to other nodes. If it is nil, TCP is used.
+	// Dial connects to other servers. If it is nil, TCP is used.
 	Dial func(ctx context.Context, addr string) (net.Conn, error)
 
 	Log *slog.Logger
@@ -145,17 +145,17 @@ func Known(name string) error {
 	return config.RuntimeError("unsupported mix type (" + name + ")")
 }
 
-// New returns a mixer and registers its methods with the node's server. It
-// fails if there is no such mixer or if it cannot share the node's model.
+// New returns a mixer and registers its methods with Server.RPC. It
+// fails if there is no such mixer or if it cannot share the server's model.
 // Errors are those of package config.
-func New(s Settings, n Node) (Mixer, error) {
+func New(s Settings, n Server) (Mixer, error) {
 	switch s.Mixer {
 	case LinearMixer:
 		return newLinearMixer(s, n), nil
 	case RandomMixer:
 		return newPushMixer(s, n, randomPeer)
 	case BroadcastMixer:
-		return newPushMixer(s, n, otherNodes)
+		return newPushMixer(s, n, otherServers)
 	case SkipMixer:
 		return newPushMixer(s, n, peersAtHalvingDistances)
 	default:
@@ -166,7 +166,7 @@ func New(s Settings, n Node) (Mixer, error) {
 // mixer is what all mixers have in common.
 type mixer struct {
 	Settings
-	Node
+	Server
 	replica   *replica.Replica
 	server    *member.Server
 	scheduler *mixScheduler
@@ -176,7 +176,7 @@ type mixer struct {
 	conns     reusablePool
 
 	// modelChanges counts how often a MIX has changed the model, or the model was replaced. A copy of the model that
-	// was made for other nodes to fetch is valid as long as this counter stays the same.
+	// was made for other servers to fetch is valid as long as this counter stays the same.
 	modelChanges atomic.Uint64
 
 	// roundLock is held during a round, so that this process leads only one at a time.
@@ -184,7 +184,7 @@ type mixer struct {
 	running   atomic.Bool
 
 	// ctx is canceled by Stop. It is the context for all of the mixer's work, except for handling calls from other
-	// nodes.
+	// servers.
 	ctx     context.Context
 	cancel  context.CancelFunc
 	wg      sync.WaitGroup
@@ -195,12 +195,12 @@ type mixer struct {
 	diffLock wait.Mutex
 }
 
-func newMixer(s Settings, n Node) *mixer {
-	if n.Shared == nil {
-		n.Shared = new(changes.Model)
+func newMixer(s Settings, n Server) *mixer {
+	if n.Version == nil {
+		n.Version = new(changes.ModelVersion)
 	}
-	m := &mixer{Settings: s, Node: n}
-	m.replica = replica.New(n.Engine, n.Model, n.Shared)
+	m := &mixer{Settings: s, Server: n}
+	m.replica = replica.New(n.Engine, n.Model, n.Version)
 	if m.server = n.Membership; m.server == nil {
 		store := manifest.Store{Coordinator: n.Coordinator, Type: n.Type, Name: n.Name}
 		m.server = &member.Server{Member: member.New(member.Options{Store: store, Identity: n.Self, Log: n.Log}), Life: lifecycle.New()}
@@ -253,7 +253,7 @@ func (m *mixer) Stats() Stats {
 // Active implements Mixer.
 func (m *mixer) Active() bool { return m.Presence.Has(m.ownActiveEntryPath()) }
 
-// setActive adds the node to the list of active nodes, or removes it. The returned channel is closed when that is done.
+// setActive adds the server to the list of active servers, or removes it. The returned channel is closed when that is done.
 func (m *mixer) setActive(active bool) <-chan struct{} {
 	if active {
 		return m.Presence.Keep(m.ownActiveEntryPath(), nil)
@@ -272,7 +272,7 @@ func (m *mixer) withReadLock(f func()) {
 
 // registerManualMixMethod registers the method do_mix, which calls round and returns whether that has succeeded.
 func (m *mixer) registerManualMixMethod(round func(ctx context.Context) error) {
-	m.Server.HandleUnbounded("do_mix", func(ctx context.Context, _ *rpc.Request, out []byte) ([]byte, error) {
+	m.RPC.HandleUnbounded("do_mix", func(ctx context.Context, _ *rpc.Request, out []byte) ([]byte, error) {
 		m.Log.Info("forced to mix by user RPC")
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
@@ -285,10 +285,10 @@ func (m *mixer) registerManualMixMethod(round func(ctx context.Context) error) {
 	})
 }
 
-// newPool returns a pool that replaces idle connections before other nodes close them.
+// newPool returns a pool that replaces idle connections before other servers close them.
 func (m *mixer) newPool() *rpc.Pool {
 	client := rpc.ClientOptions{
-		Timeout: m.CallTimeout(), ConnectTimeout: m.CallTimeout(), Dial: m.Dial, TLS: m.Server.Certs().Client, Relay: true,
+		Timeout: m.CallTimeout(), ConnectTimeout: m.CallTimeout(), Dial: m.Dial, TLS: m.RPC.Certs().Client, Relay: true,
 	}
 	return rpc.NewPool(rpc.PoolOptions{Client: client, Expire: idle.Limit(maxTenureIdleTime, client.TLS)})
 }

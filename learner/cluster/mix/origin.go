@@ -12,14 +12,14 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/wire/positions"
 )
 
-// Between nodes of this implementation, each diff and each model is preceded by nil and its version information. The
+// Between servers of this implementation, each diff and each model is preceded by nil and its version information. The
 // nil distinguishes it from the payloads of the original Jubatus, which are plain arrays.
 
-// diffOrigin is the metadata that a node receives with a mixed diff: whose diffs are in it, and the model version that
+// diffOrigin is the metadata that a server receives with a mixed diff: whose diffs are in it, and the model version that
 // results from it. A master that runs the original Jubatus sends neither, and a master that runs the first release of
 // this implementation sends no version.
 type diffOrigin struct {
-	// includesOwn is set if this node's diff is in the mixed diff.
+	// includesOwn is set if this server's diff is in the mixed diff.
 	includesOwn bool
 
 	// result describes the model after the MIX. It is nil if the master has not sent that.
@@ -28,11 +28,11 @@ type diffOrigin struct {
 	// calls are the broadcast updates that the master distributes with the result, for every server to apply.
 	calls []engine.Change
 
-	// positions are the furthest read positions in message topics that the nodes have reported.
+	// positions are the furthest read positions in message topics that the servers have reported.
 	positions positions.Map
 }
 
-// appendDiffOrigin appends the origin of a mixed diff to b: the list of nodes whose diffs were mixed, and r, the
+// appendDiffOrigin appends the origin of a mixed diff to b: the list of servers whose diffs were mixed, and r, the
 // version information of the result, which may be nil.
 func appendDiffOrigin(b []byte, from []coord.Identity, r *changes.Result) []byte {
 	b = mpack.AppendArrayHeader(b, len(from))
@@ -45,8 +45,8 @@ func appendDiffOrigin(b []byte, from []coord.Identity, r *changes.Result) []byte
 	return r.Append(b)
 }
 
-// readDiffOrigin reads from args the origin of a mixed diff, as appendDiffOrigin has written it. node is the receiving
-// node. If args has no origin, the master runs the original Jubatus, and the diff of node is assumed to be included.
+// readDiffOrigin reads from args the origin of a mixed diff, as appendDiffOrigin has written it. server is the receiving
+// server. If args has no origin, the master runs the original Jubatus, and the diff of server is assumed to be included.
 func readDiffOrigin(args *mpack.Reader, node coord.Identity) (from diffOrigin) {
 	// If the positions in Kafka topics cannot be read, continue without them. Every MIX carries all positions, not only
 	// the changed ones, so the next one supplies them.
@@ -72,14 +72,14 @@ func readDiffOrigin(args *mpack.Reader, node coord.Identity) (from diffOrigin) {
 
 // chooseBaseModel chooses the model version on which a round builds: the newest in described that f allows.
 //
-// It also returns the nodes in from whose diffs may be added to that model. These are the nodes that have the chosen
-// version, or report no version. Nodes without a journal are included even if they have missed a MIX, because they
+// It also returns the servers in from whose diffs may be added to that model. These are the servers that have the chosen
+// version, or report no version. Servers without a journal are included even if they have missed a MIX, because they
 // could not replay their changes later, and a part of their diffs may still fit.
-func chooseBaseModel(described map[coord.Identity]changes.Diff, from []coord.Identity, f modelVersionFilter) (model changes.Model, current []coord.Identity) {
+func chooseBaseModel(described map[coord.Identity]changes.Diff, from []coord.Identity, f modelVersionFilter) (model changes.ModelVersion, current []coord.Identity) {
 	// Start with a model of unknown version (Foreign), because every other model counts as newer.
-	model.Foreign = true
+	model.Unknown = true
 
-	// Count the nodes that have each model version, which its Name identifies.
+	// Count the servers that have each model version, which its Name identifies.
 	nodes := map[uint64]int{}
 	for _, id := range from {
 		nodes[described[id].Of.Name]++
@@ -91,7 +91,7 @@ func chooseBaseModel(described map[coord.Identity]changes.Diff, from []coord.Ide
 		}
 		newer := d.Of.Newer(model)
 		if n, m := nodes[d.Of.Name], nodes[model.Name]; n != m && d.Of.Rivals(model) {
-			// Prefer the model that more nodes have. Rival models arise if a master fails after only a few nodes have
+			// Prefer the model that more servers have. Rival models arise if a master fails after only a few servers have
 			// received its result.
 			newer = n > m
 		}
@@ -104,7 +104,7 @@ func chooseBaseModel(described map[coord.Identity]changes.Diff, from []coord.Ide
 	}
 	for _, id := range from {
 		d, ok := described[id]
-		forgets := len(d.Own) == 0 && d.Of.Clears == model.Clears
+		forgets := len(d.Own) == 0 && d.Of.Epoch == model.Epoch
 		if !ok || forgets || d.Of.Same(model) && f.Check(d.Of) == nil {
 			current = append(current, id)
 		}
@@ -112,7 +112,7 @@ func chooseBaseModel(described map[coord.Identity]changes.Diff, from []coord.Ide
 	return model, current
 }
 
-// diffVersionsOf returns the version information of the diffs of the given nodes. It skips the nodes that have no entry
+// diffVersionsOf returns the version information of the diffs of the given servers. It skips the servers that have no entry
 // in described.
 func diffVersionsOf(from []coord.Identity, described map[coord.Identity]changes.Diff) (diffs []changes.Diff) {
 	for _, id := range from {
@@ -124,15 +124,15 @@ func diffVersionsOf(from []coord.Identity, described map[coord.Identity]changes.
 }
 
 // newMixResultVersion returns the version information for the result of adding diffs to model, or nil if there are no
-// diffs. If the version of model is unknown (Foreign), the result is assumed to contain floor, the changes that the
+// diffs. If the version of model is unknown (Foreign), the result is assumed to contain low-water mark, the changes that the
 // cluster requires of every model.
-func newMixResultVersion(model changes.Model, diffs []changes.Diff, floor changes.Floor) *changes.Result {
+func newMixResultVersion(model changes.ModelVersion, diffs []changes.Diff, mark changes.LowWaterMark) *changes.Result {
 	if len(diffs) == 0 {
 		return nil
 	}
 	r := changes.Mix(model, diffs, member.NewName())
-	if r.Base.Foreign {
-		r.Clears, r.Changes = max(r.Clears, floor.Clears), r.Changes.Union(floor.Changes)
+	if r.Base.Unknown {
+		r.Epoch, r.Changes = max(r.Epoch, mark.Epoch), r.Changes.Union(mark.Changes)
 	}
 	return &r
 }
@@ -143,8 +143,8 @@ func readDiff(b []byte) (described *changes.Diff, diff []byte, err error) {
 }
 
 // readModel splits the payload b into a packed model and its version, which is nil if b has none.
-func readModel(b []byte) (described *changes.Model, model []byte, err error) {
-	return splitVersionInfo(b, (*changes.Model).Read)
+func readModel(b []byte) (described *changes.ModelVersion, model []byte, err error) {
+	return splitVersionInfo(b, (*changes.ModelVersion).Read)
 }
 
 // splitVersionInfo splits the payload b into its version information, which the function read decodes, and the rest.

@@ -23,7 +23,7 @@ func originalMethods(s *rpc.Server) *rpc.Server {
 	return original
 }
 
-// Nodes that send parts mix with those that do not, whichever is the master, and copy their
+// Servers that send parts mix with those that do not, whichever is the master, and copy their
 // models.
 func TestMixWithOriginalMethods(t *testing.T) {
 	for _, mixer := range []string{LinearMixer, BroadcastMixer} {

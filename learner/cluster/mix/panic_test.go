@@ -139,7 +139,7 @@ func (b *brittle) Push(r *mpack.Reader) error {
 	return err
 }
 
-// brittleNode is a node with a brittle engine.
+// brittleNode is a server with a brittle engine.
 type brittleNode struct {
 	*testNode
 	*brittle
@@ -177,7 +177,7 @@ func (n brittleNode) answers(t testing.TB, method string, args ...any) {
 	}
 }
 
-// A node whose engine panics still answers calls, does not keep the others from
+// A server whose engine panics still answers calls, does not keep the others from
 // mixing, and has the same model as they do once the engine works again.
 func TestPanics(t *testing.T) {
 	need.Long(t)
@@ -207,7 +207,7 @@ func TestPanics(t *testing.T) {
 			t.Parallel()
 			service := coordtest.NewFake()
 			a, b, c := startBrittle(t, service, tt.mixer), startBrittle(t, service, tt.mixer), startBrittle(t, service, tt.mixer)
-			// share adds a label to the first node and mixes until all have it.
+			// share adds a label to the first server and mixes until all have it.
 			share := func(label string, nodes ...brittleNode) {
 				t.Helper()
 				nodes[0].learn(t, label)
@@ -240,7 +240,7 @@ func TestPanics(t *testing.T) {
 			})
 			share("fourth", a, b, c)
 
-			// A panic in its last round does not keep a node from stopping.
+			// A panic in its last round does not keep a server from stopping.
 			a.breaks(strings.Fields(tt.broken)...)
 			a.mixer.Updated(1)
 			ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
@@ -254,8 +254,8 @@ func TestPanics(t *testing.T) {
 	}
 }
 
-// A node that has put a diff only in part is not current until it has the model of
-// another node.
+// A server that has put a diff only in part is not current until it has the model of
+// another server.
 func TestIncompletePut(t *testing.T) {
 	service := coordtest.NewFake()
 	a, b := startBrittle(t, service, LinearMixer), startBrittle(t, service, LinearMixer)
@@ -294,7 +294,7 @@ func (r *refusing) Put(diff *mpack.Reader) (ok bool, err error) {
 	return r.Counts.Put(diff)
 }
 
-// A checkpoint has the model's version, but not the state of its node. So after a restart, only the version shows that
+// A checkpoint has the model's version, but not the state of its server. So after a restart, only the version shows that
 // another model is better.
 func TestPartOfAResultMakesAnOlderModel(t *testing.T) {
 	service := coordtest.NewFake()
@@ -302,7 +302,7 @@ func TestPartOfAResultMakesAnOlderModel(t *testing.T) {
 		e := halves{&brittle{Counts: shared.NewCounts()}, &refusing{Counts: shared.NewCounts()}}
 		return brittleNode{startNode(t, service, LinearMixer, e), e.brittle}, e.second
 	}
-	versionOf := func(n brittleNode) changes.Model { return n.mixer.(*linearMixer).participant.replica.Current() }
+	versionOf := func(n brittleNode) changes.ModelVersion { return n.mixer.(*linearMixer).participant.replica.Current() }
 
 	intact, _ := start()
 	damaged, second := start()

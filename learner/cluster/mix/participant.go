@@ -22,8 +22,8 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// participant is the role that a node has in every round of MIX, including the rounds that it leads: it sends its diff
-// and receives the mixed diff. It also sends its whole model to other nodes, and adopts theirs.
+// participant is the role that a server has in every round of MIX, including the rounds that it leads: it sends its diff
+// and receives the mixed diff. It also sends its whole model to other servers, and adopts theirs.
 type participant struct {
 	*mixer
 	mixables []engine.Mixable
@@ -31,7 +31,7 @@ type participant struct {
 	journal  replica.Journal
 	encoder  diffCompressor
 
-	// modelCopies caches the packed copies of the model that other nodes fetch.
+	// modelCopies caches the packed copies of the model that other servers fetch.
 	modelCopies packed.Copies
 
 	stragglers stragglers
@@ -40,20 +40,20 @@ type participant struct {
 	// two fields.
 	sentIDs []uint64
 
-	// sentChanges is the set of this node's own changes at the time of its last diff. All of them are shared once the
+	// sentChanges is the set of this server's own changes at the time of its last diff. All of them are shared once the
 	// result of that round has arrived.
-	sentChanges changes.Set
+	sentChanges changes.VersionVector
 
 	// sentInSession is the coordination session in which the last diff was made.
 	sentInSession string
 
-	// absentRuns are the runs whose copies this node borrows before its next diff. diffLock guards them.
-	absentRuns []uint64
+	// absentIncarnations are the runs whose copies this server borrows before its next diff. diffLock guards them.
+	absentIncarnations []uint64
 
-	// wantsToBorrow is set if the last result has left absentRuns that this node may borrow.
+	// wantsToBorrow is set if the last result has left absentRuns that this server may borrow.
 	wantsToBorrow atomic.Bool
 
-	// borrowingDeferred is set if a server of an earlier release has kept this node from borrowing.
+	// borrowingDeferred is set if a server of an earlier release has kept this server from borrowing.
 	borrowingDeferred atomic.Bool
 }
 
@@ -66,7 +66,7 @@ func newParticipant(m *mixer) *participant {
 	if m.State != nil {
 		p.journal = m.State
 	}
-	// A cached copy may lack what this node has learned since the last MIX. That is harmless, because this node shares
+	// A cached copy may lack what this server has learned since the last MIX. That is harmless, because this server shares
 	// those changes in a later MIX.
 	p.modelCopies = packed.Copies{
 		Model: m.Model, Pack: func(b []byte) []byte { return m.Engine.Pack(m.replica.Version().Append(mpack.AppendNil(b))) },
@@ -75,8 +75,8 @@ func newParticipant(m *mixer) *participant {
 	return p
 }
 
-// registerMethods registers the methods that other nodes call. They do not wait for one of the server's threads,
-// because a node that waits for others must still answer them.
+// registerMethods registers the methods that other servers call. They do not wait for one of the server's threads,
+// because a server that waits for others must still answer them.
 func (p *participant) registerMethods() {
 	services := map[string]*chunkedMethod{
 		"get_diff": {do: func(format []byte, working func()) (payload, error) {
@@ -127,15 +127,15 @@ func (p *participant) registerMethods() {
 	services["get_checkpoint"].mayRunLong.Store(true)
 
 	// Register the chunked methods (put_part and get_part) before the original Jubatus's methods.
-	// chunkedTransfers.fetchVersionedDiffOrModel relies on that order to distinguish a starting node from one that
+	// chunkedTransfers.fetchVersionedDiffOrModel relies on that order to distinguish a starting server from one that
 	// lacks them.
-	p.transfers.registerChunkedMethods(p.Server, services)
-	p.Server.HandleUnbounded("get_diff", p.getDiff)
-	p.Server.HandleUnbounded("put_diff", p.putDiff)
-	p.Server.HandleUnbounded("get_model", p.getModel)
+	p.transfers.registerChunkedMethods(p.RPC, services)
+	p.RPC.HandleUnbounded("get_diff", p.getDiff)
+	p.RPC.HandleUnbounded("put_diff", p.putDiff)
+	p.RPC.HandleUnbounded("get_model", p.getModel)
 }
 
-// checkReady returns an error while this node must not take part in a MIX.
+// checkReady returns an error while this server must not take part in a MIX.
 func (p *participant) checkReady() error {
 	if err := p.server.Status.State().Barred; err != nil || p.Ready == nil {
 		return err
@@ -159,7 +159,7 @@ func (p *participant) getDiff(_ context.Context, req *rpc.Request, out []byte) (
 // calling get_diff outside a MIX.
 const maxSentIDs = 64
 
-// makeDiff returns what this node has learned since the last MIX, and marks that as sent. It calls working once it has
+// makeDiff returns what this server has learned since the last MIX, and marks that as sent. It calls working once it has
 // locked the model.
 func (p *participant) makeDiff(compact bool, working func()) (b []byte, err error) {
 	if len(p.mixables) == 0 {
@@ -171,7 +171,7 @@ func (p *participant) makeDiff(compact bool, working func()) (b []byte, err erro
 	if err := p.checkReady(); err != nil {
 		return nil, err
 	}
-	if err := p.borrowForAbsentRuns(); err != nil {
+	if err := p.borrowForAbsentIncarnations(); err != nil {
 		return nil, err
 	}
 	defer p.journal.Pause(p.ctx)()
@@ -192,9 +192,9 @@ func (p *participant) makeDiff(compact bool, working func()) (b []byte, err erro
 		}
 	})
 
-	// Schedule another round, because the master may die after only some nodes have received its result. Skip this if
-	// some nodes (stragglers) have missed the last round that this node led: this node leads a new round anyway as soon
-	// as they answer pings. Scheduling a round in that case would also make two nodes that cannot reach each other
+	// Schedule another round, because the master may die after only some servers have received its result. Skip this if
+	// some servers (stragglers) have missed the last round that this server led: this server leads a new round anyway as soon
+	// as they answer pings. Scheduling a round in that case would also make two servers that cannot reach each other
 	// trigger rounds endlessly.
 	if len(p.stragglers.list()) == 0 {
 		p.scheduler.requestRoundAfter(p.CallTimeout())
@@ -202,7 +202,7 @@ func (p *participant) makeDiff(compact bool, working func()) (b []byte, err erro
 	return b, nil
 }
 
-// putDiff handles the original Jubatus's method put_diff. Nodes of this implementation send two more arguments, which
+// putDiff handles the original Jubatus's method put_diff. Servers of this implementation send two more arguments, which
 // the original ignores; see diffOrigin.
 func (p *participant) putDiff(_ context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 	args, _, err := readArguments(req, 1)
@@ -222,7 +222,7 @@ func (p *participant) putDiff(_ context.Context, req *rpc.Request, out []byte) (
 // receiveResult adds diff, the mixed diff of a round, to the model, and journals it.
 //
 // message is the payload as it was received, possibly compressed. whole is its decompressed content, which is diff and
-// the data that follow it. another is set if this node has copies of updates that only another round can share.
+// the data that follow it. another is set if this server has copies of updates that only another round can share.
 func (p *participant) receiveResult(diff, whole, message []byte, from diffOrigin, working func()) (another bool, err error) {
 	if len(p.mixables) == 0 {
 		return false, errConfigNotSet
@@ -243,8 +243,8 @@ func (p *participant) receiveResult(diff, whole, message []byte, from diffOrigin
 		return false, err
 	}
 	p.logRoundMessage(fmt.Sprintf("put_diff with %d bytes finished %s versions %s", len(message), describeTransition(t), formatVersions(vs)))
-	p.journal.Commit() //nolint:errcheck // the status reports a failure, and the other nodes have this result too
-	// The master expects the list of active nodes to be up to date after this call. Wait for that, but only briefly,
+	p.journal.Commit() //nolint:errcheck // the status reports a failure, and the other servers have this result too
+	// The master expects the list of active servers to be up to date after this call. Wait for that, but only briefly,
 	// because the coordination service may be unresponsive.
 	select {
 	case <-t.Listed:
@@ -259,13 +259,13 @@ func (p *participant) receiveResult(diff, whole, message []byte, from diffOrigin
 var errDiffAlreadyApplied = errors.New("the model has this diff already")
 
 // applyResult adds a mixed diff to the model, provided that it fits the model. parts is that diff, split into one part
-// for each mixable. It returns the resulting change of the node's membership, and the versions of the mixables.
+// for each mixable. It returns the resulting change of the server's membership, and the versions of the mixables.
 func (p *participant) applyResult(diff, message []byte, parts [][]byte, from diffOrigin, working func()) (t member.Transition, vs []uint64, err error) {
 	p.diffLock.Lock()
 	defer p.diffLock.Unlock()
 	var accepted, touched, again, incomplete bool
-	var verdict changes.Verdict
-	var was changes.Model
+	var verdict changes.Decision
+	var was changes.ModelVersion
 	p.changeModel(func() {
 		working()
 		was = p.replica.Version()
@@ -273,7 +273,7 @@ func (p *participant) applyResult(diff, message []byte, parts [][]byte, from dif
 		case changes.Ignore:
 			err = errDiffAlreadyApplied
 
-		// With changes.Add, the result lacks this node's diff, which must be sent again in the next round.
+		// With changes.Add, the result lacks this server's diff, which must be sent again in the next round.
 		case changes.Add:
 			requeueDiffs(p.mixables)
 			fallthrough
@@ -300,7 +300,7 @@ func (p *participant) applyResult(diff, message []byte, parts [][]byte, from dif
 	}
 	p.sentIDs = nil
 	p.scheduler.requestRoundAfter(0)
-	p.stragglers.forgetIfOtherNodeLed()
+	p.stragglers.forgetIfOtherServerLed()
 	examples, took := p.scheduler.noteMixEnded(verdict == changes.AddOwn)
 	if verdict == changes.AddOwn {
 		p.backlog.noteShared()
@@ -312,7 +312,7 @@ func (p *participant) applyResult(diff, message []byte, parts [][]byte, from dif
 
 	event := membership.Event{Kind: membership.Rejected}
 	if accepted && err == nil {
-		p.noteAbsentRuns(was)
+		p.noteAbsentIncarnations(was)
 		event.Kind = membership.Accepted
 		event.Delayed = verdict != changes.AddOwn || p.sentInSession != p.Coordinator.Session().ID
 	}
@@ -338,15 +338,15 @@ func needsAnotherMix(m engine.Mixable) bool {
 
 // verdictOnMixedDiff decides whether and how to add a mixed diff to the model. The parameter from says whose diffs
 // it contains. The caller must hold the model's lock.
-func (p *participant) verdictOnMixedDiff(from diffOrigin) changes.Verdict {
+func (p *participant) verdictOnMixedDiff(from diffOrigin) changes.Decision {
 	verdict := changes.Add
 	if from.result != nil {
-		verdict = p.replica.Version().Judge(*from.result, p.sentIDs)
+		verdict = p.replica.Version().Decide(*from.result, p.sentIDs)
 	}
 	if verdict == changes.Add && p.includesPreRestartDiff(from) {
 		return changes.Refuse
 	}
-	// The master lists this node as a contributor, so the result has its diff. Judge recognizes diffs by their ids, so
+	// The master lists this server as a contributor, so the result has its diff. Judge recognizes diffs by their ids, so
 	// it misses a diff that was sent without one.
 	if verdict == changes.Add && from.includesOwn {
 		verdict = changes.AddOwn
@@ -357,7 +357,7 @@ func (p *participant) verdictOnMixedDiff(from diffOrigin) changes.Verdict {
 	return verdict
 }
 
-// includesPreRestartDiff reports whether a mixed diff, which from describes, contains a diff that this node sent before
+// includesPreRestartDiff reports whether a mixed diff, which from describes, contains a diff that this server sent before
 // it was restarted. Replaying the journal has marked those changes as unshared again, so they would count twice.
 func (p *participant) includesPreRestartDiff(from diffOrigin) bool {
 	return from.includesOwn && from.result != nil && len(p.sentIDs) == 0 && p.State != nil
@@ -365,12 +365,12 @@ func (p *participant) includesPreRestartDiff(from diffOrigin) bool {
 
 // modelVersionWithMixedDiff returns the version that the model has after adding the mixed diff that from describes. The
 // caller must hold the model's lock.
-func (p *participant) modelVersionWithMixedDiff(from diffOrigin, verdict changes.Verdict) changes.Model {
+func (p *participant) modelVersionWithMixedDiff(from diffOrigin, verdict changes.Decision) changes.ModelVersion {
 	if from.result != nil {
-		return from.result.Model
+		return from.result.ModelVersion
 	}
 	next := p.replica.Version()
-	next.Foreign = true
+	next.Unknown = true
 	if verdict == changes.AddOwn {
 		next.Changes = next.Changes.Union(p.sentChanges)
 	}
@@ -379,9 +379,9 @@ func (p *participant) modelVersionWithMixedDiff(from diffOrigin, verdict changes
 
 // confirmModelOnDisk handles the method sync_model, by which a master confirms a commit (see membership.Commit). It
 // succeeds if the model has the version in argument, once that model is on disk. The master cannot tell this from the
-// answer to put_diff, because put_diff succeeds even if the node has refused the result.
+// answer to put_diff, because put_diff succeeds even if the server has refused the result.
 func (p *participant) confirmModelOnDisk(argument []byte, working func()) (payload, error) {
-	var want changes.Model
+	var want changes.ModelVersion
 	r := mpack.NewReader(argument)
 	d := mpack.Decode(&r)
 	want.Read(d)
@@ -393,14 +393,14 @@ func (p *participant) confirmModelOnDisk(argument []byte, working func()) (paylo
 	}
 	p.diffLock.Lock()
 	defer p.diffLock.Unlock()
-	if own := p.replica.Current(); !p.server.Status.State().Current || own.Name != want.Name || own.Clears != want.Clears {
+	if own := p.replica.Current(); !p.server.Status.State().Current || own.Name != want.Name || own.Epoch != want.Epoch {
 		return payload{}, errors.New("it has another model")
 	}
 	working()
 	return payload{}, p.journal.Flush(p.ctx)
 }
 
-// describeTransition returns the original Jubatus's log line for t, the effect of a mixed diff on the node.
+// describeTransition returns the original Jubatus's log line for t, the effect of a mixed diff on the server.
 func describeTransition(t member.Transition) string {
 	switch {
 	case !t.Before.Current && t.After.Current:
@@ -415,7 +415,7 @@ func describeTransition(t member.Transition) string {
 }
 
 // changeModel calls f with the model locked for writing. If f panics, the model may
-// be inconsistent and must be copied from another node.
+// be inconsistent and must be copied from another server.
 func (p *participant) changeModel(f func()) {
 	complete := false
 	defer func() {

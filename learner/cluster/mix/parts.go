@@ -16,7 +16,7 @@ import (
 )
 
 // A message has at most 1 GiB and must arrive within --interconnect_timeout, but diffs and models
-// may be larger and take longer. Nodes of this implementation therefore call the methods for MIX
+// may be larger and take longer. Servers of this implementation therefore call the methods for MIX
 // through two others:
 //
 //	put_part(call, method, size, offset, part)  returns nil or [size, part]
@@ -29,12 +29,12 @@ import (
 //
 //	method             argument                                     result
 //	get_diff           "compact"                                    nil, changes.Diff, diff
-//	put_diff           diff, [included node…], changes.Result       nothing
-//	get_model          "compact"                                    nil, changes.Model, model
+//	put_diff           diff, [included server…], changes.Result       nothing
+//	get_model          "compact"                                    nil, changes.ModelVersion, model
 //	get_checkpoint     nothing                                      model
 //	get_previous       epoch                                        model
 //	stage_backup       marker, model file                           nothing
-//	load_model         changes.Model, model file                    changes.Model
+//	load_model         changes.ModelVersion, model file                    changes.ModelVersion
 //	get_pull_argument  nothing                                      argument of pull
 //	pull               argument of pull                             rows
 //	push               rows                                         nothing
@@ -42,7 +42,7 @@ import (
 // "compact" is these seven bytes, not a MessagePack object; see compress.go. Without it, results have
 // only their last element. The calls of a commit follow the changes.Result, as
 // [[method, number of arguments, raw arguments, raw]…]. The trailer of package positions follows these calls, and the
-// diff of get_diff. A node without put_part gets the original's methods, whose payloads cannot exceed 4 GiB.
+// diff of get_diff. A server without put_part gets the original's methods, whose payloads cannot exceed 4 GiB.
 
 const (
 	// partSize is the size of the parts in which payloads are sent. It keeps a message with one part below 1 MiB,
@@ -51,17 +51,17 @@ const (
 	partSize = 1<<20 - 1<<10
 	// maxCopiedPartBytes is the size up to which copying a part into the reply is cheaper than attaching it.
 	maxCopiedPartBytes = 64 << 10
-	// maxTransfers limits how many chunked calls a node serves at a time. Calls that fit into one chunk do not count.
+	// maxTransfers limits how many chunked calls a server serves at a time. Calls that fit into one chunk do not count.
 	maxTransfers = 64
-	// transferExpiry is how long a node waits for the next request of a transfer.
+	// transferExpiry is how long a server waits for the next request of a transfer.
 	transferExpiry = 30 * time.Second
 	// maxTransferPause is the longest time that a caller lets pass between two requests of a transfer.
 	maxTransferPause = 3 * time.Second
-	// keepaliveInterval is how often a node answers a waiting caller that the method is still running.
+	// keepaliveInterval is how often a server answers a waiting caller that the method is still running.
 	keepaliveInterval = 500 * time.Millisecond
 )
 
-// payload is the result of a method that another node has called. release, unless it is nil, must be called once when
+// payload is the result of a method that another server has called. release, unless it is nil, must be called once when
 // bytes is no longer needed.
 type payload struct {
 	bytes   []byte
@@ -73,7 +73,7 @@ type payload struct {
 
 // chunkedMethod is a method whose argument and result are transferred in chunks, so that they can have any size.
 type chunkedMethod struct {
-	// do executes the method. It calls working once it has locked the model and no longer waits for other nodes. From
+	// do executes the method. It calls working once it has locked the model and no longer waits for other servers. From
 	// then on, the caller's timeout no longer applies.
 	do func(argument []byte, working func()) (payload, error)
 	// mayRunLong is set if a call may take longer than the timeout of a request, for example because an earlier call
@@ -133,7 +133,7 @@ func newChunkedTransfers() *chunkedTransfers {
 	return &chunkedTransfers{partSize: partSize, expiry: transferExpiry, open: map[uint64]*chunkedTransfer{}}
 }
 
-// registerChunkedMethods registers the methods put_part and get_part with s. Through these two, other nodes can then
+// registerChunkedMethods registers the methods put_part and get_part with s. Through these two, other servers can then
 // call the methods in services. s may already be running, so everything that those methods use must be ready.
 func (t *chunkedTransfers) registerChunkedMethods(s *rpc.Server, services map[string]*chunkedMethod) {
 	t.services = services
@@ -369,11 +369,11 @@ func (b *partBuffer) add(part []byte) error {
 	return nil
 }
 
-// call calls method on the node at addr, and transfers the argument and the result in chunks, so that they can have any
+// call calls method on the server at addr, and transfers the argument and the result in chunks, so that they can have any
 // size.
 //
 // If turn is not nil, call fetches only the first chunk of the result until turn is closed. That lets a master receive
-// one large diff at a time. Nodes of the original Jubatus and of the first release return rpc.ErrMethodNotFound.
+// one large diff at a time. Servers of the original Jubatus and of the first release return rpc.ErrMethodNotFound.
 func (t *chunkedTransfers) call(ctx context.Context, pool *rpc.Pool, addr, method string, argument []byte, turn <-chan struct{}) ([]byte, error) {
 	return t.callWatcher.Call(ctx, addr, func(ctx context.Context) ([]byte, error) {
 		return t.exchangeParts(ctx, pool, addr, method, argument, turn)
@@ -434,7 +434,7 @@ func (t *chunkedTransfers) exchangeParts(ctx context.Context, pool *rpc.Pool, ad
 }
 
 // fetchVersionedDiffOrModel calls method, which is get_diff or get_model, and returns the payload together with its
-// version. Until turn is closed, it fetches only the first part. If the node does not support chunked calls, fetch uses
+// version. Until turn is closed, it fetches only the first part. If the server does not support chunked calls, fetch uses
 // the original Jubatus's method, and passes the reply to parse.
 func (t *chunkedTransfers) fetchVersionedDiffOrModel(ctx context.Context, pool *rpc.Pool, addr, method string, turn <-chan struct{}, parse func([]byte) ([]byte, error)) ([]byte, error) {
 	b, err := t.call(ctx, pool, addr, method, compactDiff, turn)
@@ -448,10 +448,10 @@ func (t *chunkedTransfers) fetchVersionedDiffOrModel(ctx context.Context, pool *
 	if err != nil {
 		return nil, err
 	}
-	// The chunked call may have failed only because the node was still starting. A node registers the chunked methods
+	// The chunked call may have failed only because the server was still starting. A server registers the chunked methods
 	// before the original Jubatus's method that it has just answered, so it would have them by now. Retry the chunked
-	// call, because only that returns the version of the payload. Without the version, the node's changes would be
-	// missing from the version vector, and would count twice when the node replays them.
+	// call, because only that returns the version of the payload. Without the version, the server's changes would be
+	// missing from the version vector, and would count twice when the server replays them.
 	if b, err = t.call(ctx, pool, addr, method, compactDiff, nil); !errors.Is(err, rpc.ErrMethodNotFound) {
 		return b, err
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// answering is a node with nothing but transfers.
+// answering is a server with nothing but transfers.
 type answering struct {
 	*chunkedTransfers
 	server *rpc.Server
@@ -26,7 +26,7 @@ type answering struct {
 	released atomic.Int32 // results
 }
 
-// startAnswering runs a node until the test ends. Its methods: echo returns the argument, fail
+// startAnswering runs a server until the test ends. Its methods: echo returns the argument, fail
 // an error, slow takes long, stuck does not get the model, and panics panics.
 func startAnswering(t testing.TB) *answering {
 	t.Helper()
@@ -123,7 +123,7 @@ func TestCallFails(t *testing.T) {
 	}
 }
 
-// put sends one part as another node does.
+// put sends one part as another server does.
 func (n *answering) put(t *testing.T, id uint64, method string, size, offset int, part string) ([]byte, error) {
 	t.Helper()
 	params, err := rpc.AppendArgs(nil, id, method, size, offset, part)
@@ -138,7 +138,7 @@ func (n *answering) get(t *testing.T, id uint64) ([]byte, error) {
 	return n.pool.Call(t.Context(), n.addr, 0, "get_part", append(mpack.AppendUint([]byte{0x92}, id), 100))
 }
 
-// Transfers that the other node does not continue expire.
+// Transfers that the other server does not continue expire.
 func TestExpiry(t *testing.T) {
 	n := startAnswering(t)
 	n.expiry = 20 * time.Millisecond
@@ -208,7 +208,7 @@ func TestWrongParts(t *testing.T) {
 	}
 }
 
-// A node that stops in the middle of a transfer fails the call.
+// A server that stops in the middle of a transfer fails the call.
 func TestOtherNodeStops(t *testing.T) {
 	for _, after := range []uint64{1, 2, 4, 5} { // of 3 requests with the argument and 2 more for the result
 		n := startAnswering(t)

@@ -29,7 +29,7 @@ type pushMixer struct {
 
 // newPushMixer returns an error if no part of the model consists of rows of a table,
 // because such a model would never be shared.
-func newPushMixer(s Settings, n Node, peers peerStrategy) (Mixer, error) {
+func newPushMixer(s Settings, n Server, peers peerStrategy) (Mixer, error) {
 	var pushers []engine.Pusher
 	for _, m := range n.Engine.Mixables() {
 		if p, ok := m.(engine.Pusher); ok {
@@ -41,11 +41,11 @@ func newPushMixer(s Settings, n Node, peers peerStrategy) (Mixer, error) {
 	}
 	m := &pushMixer{mixer: newMixer(s, n), pushers: pushers, peers: peers}
 	m.scheduler.trigger.evenIfIdle = true
-	m.Server.HandleUnbounded("get_pull_argument", m.getPullArgument)
-	m.Server.HandleUnbounded("pull", m.pull)
-	m.Server.HandleUnbounded("push", m.push)
+	m.RPC.HandleUnbounded("get_pull_argument", m.getPullArgument)
+	m.RPC.HandleUnbounded("pull", m.pull)
+	m.RPC.HandleUnbounded("push", m.push)
 	m.registerManualMixMethod(m.exchangeOnce)
-	m.transfers.registerChunkedMethods(m.Server, map[string]*chunkedMethod{
+	m.transfers.registerChunkedMethods(m.RPC, map[string]*chunkedMethod{
 		"get_pull_argument": {do: func(_ []byte, working func()) (payload, error) {
 			return payload{bytes: m.summarizeOwnRows(working)}, nil
 		}},
@@ -60,8 +60,8 @@ func newPushMixer(s Settings, n Node, peers peerStrategy) (Mixer, error) {
 	return m, nil
 }
 
-// Start implements Mixer. It makes one round at once, in which the node
-// receives what its peers have learned, and then lists the node as active.
+// Start implements Mixer. It makes one round at once, in which the server
+// receives what its peers have learned, and then lists the server as active.
 func (m *pushMixer) Start(ctx context.Context) error {
 	if err := coord.CreateDirs(ctx, m.Coordinator, coord.ActivesPath(m.Type, m.Name)); err != nil {
 		return err
@@ -83,7 +83,7 @@ func (m *pushMixer) Drain(ctx context.Context) {
 	asking, cancel := context.WithTimeout(ctx, coordinationTimeout)
 	defer cancel()
 	list, err := coord.FetchNodes(asking, m.Coordinator, coord.NodesPath(m.Type, m.Name))
-	if err == nil && len(otherNodes(list, m.Self)) > 0 {
+	if err == nil && len(otherServers(list, m.Self)) > 0 {
 		m.FinishUpdates(ctx)
 		if updates, _ := m.scheduler.unsharedUpdates(); updates > 0 {
 			err = m.exchangeOnce(ctx)
@@ -101,7 +101,7 @@ func (m *pushMixer) Status(set func(key, value string)) {
 	set("push_mixer.ticktime", fmt.Sprint(last.Unix()))
 }
 
-// run is the mixer's main loop. It exchanges changed rows with other nodes once at the start, and then whenever the
+// run is the mixer's main loop. It exchanges changed rows with other servers once at the start, and then whenever the
 // scheduler says that enough updates or time have accumulated.
 func (m *pushMixer) run() {
 	first := true
@@ -144,7 +144,7 @@ func (m *pushMixer) exchangeWithChosenPeers(ctx context.Context) error {
 	if len(list) == 0 || len(list) == 1 && list[0] == m.Self {
 		m.Log.InfoContext(activity.Routine, "no server exists, skipping mix")
 		m.backlog.clear()
-		return m.markNodeActive(ctx)
+		return m.markServerActive(ctx)
 	}
 	peers := m.peers(list, m.Self)
 	if len(peers) == 0 {
@@ -166,11 +166,11 @@ func (m *pushMixer) exchangeWithChosenPeers(ctx context.Context) error {
 	m.Log.InfoContext(activity.Routine, fmt.Sprintf("%g time elapsed %d pulled  %d pushed", time.Since(start).Seconds(), pulled, pushed))
 	m.history.addReceivedRound(Round{At: time.Now(), Took: time.Since(start), Bytes: pulled + pushed})
 	m.history.countLedRound(nil)
-	return m.markNodeActive(ctx)
+	return m.markServerActive(ctx)
 }
 
-// markNodeActive lists the node as active, unless it is draining.
-func (m *pushMixer) markNodeActive(ctx context.Context) error {
+// markServerActive lists the server as active, unless it is draining.
+func (m *pushMixer) markServerActive(ctx context.Context) error {
 	if m.draining.Load() {
 		return nil
 	}
@@ -179,12 +179,12 @@ func (m *pushMixer) markNodeActive(ctx context.Context) error {
 	case <-m.setActive(true):
 	case <-ctx.Done():
 	case <-time.After(time.Second):
-		// Stop waiting. coord.Presence keeps trying in the background to list the node as active.
+		// Stop waiting. coord.Presence keeps trying in the background to list the server as active.
 	}
 	return nil
 }
 
-// exchangeWith fetches the rows that this node lacks from the peer at addr, and sends those that the peer lacks. It
+// exchangeWith fetches the rows that this server lacks from the peer at addr, and sends those that the peer lacks. It
 // returns the numbers of bytes in both directions and, after an error, the method that has failed.
 func (m *pushMixer) exchangeWith(ctx context.Context, addr string) (method string, pulled, pushed int, err error) {
 	defer recoverAsError(&err)

@@ -16,7 +16,7 @@ var (
 )
 
 // getPullArgument handles the original Jubatus's method get_pull_argument, which returns a summary of the rows that
-// this node has.
+// this server has.
 func (m *pushMixer) getPullArgument(_ context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 	if err := skipIntegerArgument(req); err != nil {
 		return nil, err
@@ -56,7 +56,7 @@ func (m *pushMixer) receivePushedRows(rows []byte, working func()) error {
 		return err
 	}
 	m.scheduler.markUpdatesShared()
-	// A peer pulls before it pushes, so it has this node's rows now.
+	// A peer pulls before it pushes, so it has this server's rows now.
 	m.backlog.noteShared()
 	return nil
 }
@@ -75,7 +75,7 @@ func rawArgument(req *rpc.Request) ([]byte, error) {
 	return b, nil
 }
 
-// summarizeOwnRows returns a summary of the rows that this node has, from which a peer can tell which rows this node
+// summarizeOwnRows returns a summary of the rows that this server has, from which a peer can tell which rows this server
 // lacks.
 func (m *pushMixer) summarizeOwnRows(working func()) []byte {
 	m.diffLock.Lock()

@@ -73,13 +73,13 @@ func readNames(r *mpack.Reader) (map[string]bool, error) {
 	return names, nil
 }
 
-// testNode is a node with nothing but an engine and a mixer.
+// testNode is a server with nothing but an engine and a mixer.
 type testNode struct {
-	Node
+	Server
 	mixer Mixer
 }
 
-// tableNode is a node whose model is one table, and something that cannot be
+// tableNode is a server whose model is one table, and something that cannot be
 // pushed.
 type tableNode struct {
 	*testNode
@@ -108,7 +108,7 @@ type mixes struct {
 
 func (m mixes) Mixables() []engine.Mixable { return m.parts }
 
-// startTable runs a node with a table of these rows until the test ends.
+// startTable runs a server with a table of these rows until the test ends.
 func startTable(t testing.TB, service *coordtest.Fake, mixer string, rows ...string) *tableNode {
 	t.Helper()
 	x := &table{rows: map[string]bool{}}
@@ -118,16 +118,16 @@ func startTable(t testing.TB, service *coordtest.Fake, mixer string, rows ...str
 	return &tableNode{startNode(t, service, mixer, mixes{parts: []engine.Mixable{struct{ engine.Mixable }{}, x}}), x}
 }
 
-// startNode runs a node, which sends tiny parts, until the test ends.
+// startNode runs a server, which sends tiny parts, until the test ends.
 func startNode(t testing.TB, service *coordtest.Fake, mixer string, e engine.Engine) *testNode {
 	t.Helper()
 	return startServing(t, service, mixer, e, 16, direct)
 }
 
-// direct is for startServing: other nodes reach the mixer's server.
+// direct is for startServing: other servers reach the mixer's server.
 func direct(s *rpc.Server) *rpc.Server { return s }
 
-// startServing is like startNode, with the size of the parts. Other nodes reach a server that
+// startServing is like startNode, with the size of the parts. Other servers reach a server that
 // serving returns, given the one with the mixer's methods.
 func startServing(t testing.TB, service *coordtest.Fake, mixer string, e engine.Engine, size int, serving func(*rpc.Server) *rpc.Server) *testNode {
 	t.Helper()
@@ -138,13 +138,13 @@ func startServing(t testing.TB, service *coordtest.Fake, mixer string, e engine.
 	id := coord.Identity{Host: "127.0.0.1", Port: l.Addr().(*net.TCPAddr).Port}
 	log := slog.New(slog.DiscardHandler)
 	look := service.Open()
-	n := &testNode{Node: Node{
+	n := &testNode{Server: Server{
 		Type: "t", Name: "n", Self: id,
 		Coordinator: look, Presence: coord.NewPresence(look, log), View: coord.NewView(look, log),
-		Engine: e, Model: new(sync.RWMutex), Server: rpc.NewServer(rpc.Options{}), Log: log,
+		Engine: e, Model: new(sync.RWMutex), RPC: rpc.NewServer(rpc.Options{}), Log: log,
 		FinishUpdates: func(context.Context) {},
 	}}
-	if n.mixer, err = New(Settings{Mixer: mixer, InterconnectTimeout: int(poll.Limit.Seconds())}, n.Node); err != nil {
+	if n.mixer, err = New(Settings{Mixer: mixer, InterconnectTimeout: int(poll.Limit.Seconds())}, n.Server); err != nil {
 		t.Fatal(err)
 	}
 	switch m := n.mixer.(type) {
@@ -153,7 +153,7 @@ func startServing(t testing.TB, service *coordtest.Fake, mixer string, e engine.
 	case *pushMixer:
 		m.transfers.partSize = size
 	}
-	server := serving(n.Server)
+	server := serving(n.RPC)
 	served := make(chan error, 1)
 	go func() { served <- server.Serve(l) }()
 	if err := n.Presence.Add(t.Context(), coord.NodePath("t", "n", id), nil); err != nil {
@@ -265,7 +265,7 @@ func TestPushMethods(t *testing.T) {
 	}
 }
 
-// A peer that does not answer does not affect exchanges with others, and a node
+// A peer that does not answer does not affect exchanges with others, and a server
 // that shuts down shares its rows.
 func TestPushFaultsAndDrain(t *testing.T) {
 	service := coordtest.NewFake()
@@ -304,19 +304,19 @@ func TestPushFaultsAndDrain(t *testing.T) {
 // Only mixers that support the methods register them.
 func TestPushRefusesOtherModels(t *testing.T) {
 	for _, mixer := range []string{RandomMixer, BroadcastMixer, SkipMixer} {
-		n := Node{Engine: mixes{parts: newModel("a").mixables()}, Server: rpc.NewServer(rpc.Options{})}
+		n := Server{Engine: mixes{parts: newModel("a").mixables()}, RPC: rpc.NewServer(rpc.Options{})}
 		want := mixer + " does not support this configuration"
 		if m, err := New(Settings{Mixer: mixer}, n); m != nil || fmt.Sprint(err) != want {
 			t.Errorf("New = %v, %v", m, err)
 		}
-		if _, err := n.Server.Call(t.Context(), "push", nil); !errors.Is(err, rpc.ErrMethodNotFound) {
+		if _, err := n.RPC.Call(t.Context(), "push", nil); !errors.Is(err, rpc.ErrMethodNotFound) {
 			t.Error("it has taken the method push")
 		}
 	}
 	if err := Known("mixer"); fmt.Sprint(err) != "unsupported mix type (mixer)" {
 		t.Errorf("Known = %v", err)
 	}
-	if m, err := New(Settings{Mixer: "mixer"}, Node{}); m != nil || err == nil {
+	if m, err := New(Settings{Mixer: "mixer"}, Server{}); m != nil || err == nil {
 		t.Errorf("New = %v, %v", m, err)
 	}
 }

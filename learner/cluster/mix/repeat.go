@@ -7,9 +7,9 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/wire/positions"
 )
 
-// Repeating returns the functions by which package durable replays, from the journal, the changes that the linear mixer
+// Replayers returns the functions by which package durable replays, from the journal, the changes that the linear mixer
 // has made to the model of e.
-func Repeating(e engine.Engine) durable.Mixing {
+func Replayers(e engine.Engine) durable.Mixing {
 	mixables := e.Mixables()
 	stored := positioned.Wrap(e)
 	return durable.Mixing{

@@ -24,7 +24,7 @@ import (
 )
 
 // roundRunner is the master's side of a round: it collects, combines and distributes diffs. It knows nothing of
-// membership. A roundPlan says which nodes and models take part.
+// membership. A roundPlan says which servers and models take part.
 type roundRunner struct {
 	// typ is the type of the cluster's servers.
 	typ       string
@@ -42,7 +42,7 @@ type roundRunner struct {
 	callSelf func(ctx context.Context, method string, argument []byte) ([]byte, error)
 }
 
-// isAlone reports whether this node is the only one in nodes. It then needs no connection.
+// isAlone reports whether this server is the only one in servers. It then needs no connection.
 func (r *roundRunner) isAlone(nodes []coord.Identity) bool {
 	return len(nodes) == 1 && nodes[0] == r.self
 }
@@ -50,11 +50,11 @@ func (r *roundRunner) isAlone(nodes []coord.Identity) bool {
 // modelVersionFilter selects the models whose diffs a round may use.
 type modelVersionFilter interface {
 	// Check returns nil if a model with the version v may be used, and otherwise the reason.
-	Check(v changes.Model) error
+	Check(v changes.ModelVersion) error
 	// Strict reports whether a round must fail unless at least one diff comes from a model that passes Check.
 	Strict() bool
-	// Floor returns the low-water mark: the changes that a model must contain to pass Check.
-	Floor() changes.Floor
+	// LowWaterMark returns the low-water mark: the changes that a model must contain to pass Check.
+	LowWaterMark() changes.LowWaterMark
 }
 
 // roundPlan is the input of one round.
@@ -62,7 +62,7 @@ type roundPlan struct {
 	modelVersionFilter
 	nodes []coord.Identity
 
-	// checkMaster returns an error unless this node is still the master.
+	// checkMaster returns an error unless this server is still the master.
 	checkMaster func(context.Context) error
 	// seal, unless it is nil, is called before the result is distributed. It may add to the result's version
 	// information, and returns the broadcast updates to distribute with the result.
@@ -71,7 +71,7 @@ type roundPlan struct {
 
 // roundResult is the outcome of one round.
 type roundResult struct {
-	// contributors lists the nodes whose diffs are in the result.
+	// contributors lists the servers whose diffs are in the result.
 	contributors []coord.Identity
 
 	// diffs has the version information of the diffs in the result. Servers that run the original Jubatus or the first
@@ -82,10 +82,10 @@ type roundResult struct {
 	// information.
 	result *changes.Result
 
-	// missed lists the nodes that have not received the result.
+	// missed lists the servers that have not received the result.
 	missed []coord.Identity
 
-	// leftCopies is set if a node has copies of updates that only another round can share.
+	// leftCopies is set if a server has copies of updates that only another round can share.
 	leftCopies bool
 }
 
@@ -94,8 +94,8 @@ var (
 	errOlderModel = errors.New("it belongs to an older model")
 )
 
-// leadPlannedRound leads the round that p describes. Failures of single nodes are only logged. An error means that the
-// round was abandoned before any node got a result.
+// leadPlannedRound leads the round that p describes. Failures of single servers are only logged. An error means that the
+// round was abandoned before any server got a result.
 func (r *roundRunner) leadPlannedRound(ctx context.Context, p roundPlan) (o roundResult, err error) {
 	start := time.Now()
 	described := map[coord.Identity]changes.Diff{}
@@ -110,7 +110,7 @@ func (r *roundRunner) leadPlannedRound(ctx context.Context, p roundPlan) (o roun
 	}
 	o.contributors, o.diffs = from, diffVersionsOf(from, described)
 	var calls []engine.Change
-	if o.result = newMixResultVersion(model, o.diffs, p.Floor()); o.result != nil && p.seal != nil {
+	if o.result = newMixResultVersion(model, o.diffs, p.LowWaterMark()); o.result != nil && p.seal != nil {
 		calls = p.seal(o)
 	}
 	origin := appendDiffOrigin(nil, from, o.result)
@@ -119,7 +119,7 @@ func (r *roundRunner) leadPlannedRound(ctx context.Context, p roundPlan) (o roun
 		origin = mixed.positions.AppendTrailer(mixed.appendTrailingDiffs(replica.AppendCalls(origin, calls)))
 	}
 	sent := newEncodedResult(r.encoder, mixed, origin, len(described) > 0, len(described) < len(p.nodes))
-	o.missed, o.leftCopies = r.sendMixedDiffToNodes(ctx, p.nodes, described, sent)
+	o.missed, o.leftCopies = r.sendMixedDiffToServers(ctx, p.nodes, described, sent)
 	r.logRoundMessage(fmt.Sprintf("mixed with %d servers in %g secs, %d bytes (serialized data) has been put.",
 		len(p.nodes), time.Since(start).Seconds(), max(len(sent.compact), sent.originalSize)))
 	return o, nil
@@ -137,13 +137,13 @@ func noUsableDiffError(described map[coord.Identity]changes.Diff, f modelVersion
 	return cmp.Or(errors.Join(reasons...), errNoDiff)
 }
 
-// collectAndSumDiffs fetches the diffs of the nodes in list, and sums up the valid ones that are based on the newest
-// model version. It returns the sum, the nodes whose diffs are in it, and that version. mixed is nil if there is no
+// collectAndSumDiffs fetches the diffs of the servers in list, and sums up the valid ones that are based on the newest
+// model version. It returns the sum, the servers whose diffs are in it, and that version. mixed is nil if there is no
 // such diff.
 //
-// It stores the version information of each diff in described. Only the nodes that send such information support the
+// It stores the version information of each diff in described. Only the servers that send such information support the
 // compact format.
-func (r *roundRunner) collectAndSumDiffs(ctx context.Context, list []coord.Identity, described map[coord.Identity]changes.Diff, f modelVersionFilter) (mixed *diffAccumulator, from []coord.Identity, model changes.Model) {
+func (r *roundRunner) collectAndSumDiffs(ctx context.Context, list []coord.Identity, described map[coord.Identity]changes.Diff, f modelVersionFilter) (mixed *diffAccumulator, from []coord.Identity, model changes.ModelVersion) {
 	get := func(nodes []coord.Identity) iter.Seq2[[]byte, error] { return r.fetchDiffs(ctx, nodes, described) }
 	reject := func(id coord.Identity, err error) {
 		r.history.countMissingDiff()
@@ -158,7 +158,7 @@ func (r *roundRunner) collectAndSumDiffs(ctx context.Context, list []coord.Ident
 			break
 		}
 
-		// Some nodes have missed a MIX, or have borrowed from one that has. That is rare. Their diffs are already in the
+		// Some servers have missed a MIX, or have borrowed from one that has. That is rare. Their diffs are already in the
 		// sum, so the sum is computed again without those diffs.
 		for _, id := range from {
 			switch {
@@ -178,7 +178,7 @@ func (r *roundRunner) collectAndSumDiffs(ctx context.Context, list []coord.Ident
 // prefetchedDiffs is how many further diffs the master receives while it adds one.
 const prefetchedDiffs = 1
 
-// fetchDiffs yields the diff of each of nodes in turn, or the reason why there is none. All nodes make their diffs at
+// fetchDiffs yields the diff of each of servers in turn, or the reason why there is none. All servers make their diffs at
 // the same time, but each sends only the first part until its turn comes. That bounds the master's memory.
 func (r *roundRunner) fetchDiffs(ctx context.Context, nodes []coord.Identity, described map[coord.Identity]changes.Diff) iter.Seq2[[]byte, error] {
 	return func(yield func([]byte, error) bool) {
@@ -239,7 +239,7 @@ func (r *roundRunner) fetchDiffs(ctx context.Context, nodes []coord.Identity, de
 	}
 }
 
-// getDiffFrom fetches the diff of the node at addr. After the first part, it waits until turn is closed.
+// getDiffFrom fetches the diff of the server at addr. After the first part, it waits until turn is closed.
 func (r *roundRunner) getDiffFrom(ctx context.Context, pool *rpc.Pool, addr string, turn <-chan struct{}) ([]byte, error) {
 	return r.transfers.fetchVersionedDiffOrModel(ctx, pool, addr, "get_diff", turn, func(reply []byte) ([]byte, error) {
 		raw := mpack.NewReader(reply)
@@ -247,9 +247,9 @@ func (r *roundRunner) getDiffFrom(ctx context.Context, pool *rpc.Pool, addr stri
 	})
 }
 
-// encodedResult is a mixed diff in the formats in which it is sent. All nodes get it from the same memory.
+// encodedResult is a mixed diff in the formats in which it is sent. All servers get it from the same memory.
 type encodedResult struct {
-	// compact is the mixed diff in the compact format, for the nodes that support it.
+	// compact is the mixed diff in the compact format, for the servers that support it.
 	compact []byte
 
 	// originalSize is the size of the diff in the original Jubatus's format.
@@ -260,7 +260,7 @@ type encodedResult struct {
 	params []byte
 
 	// chunkedArgument is the mixed diff in the original Jubatus's format, followed by its origin, as the argument of a
-	// chunked put_diff. It is params without the MessagePack headers, and is sent to nodes that support chunked calls,
+	// chunked put_diff. It is params without the MessagePack headers, and is sent to servers that support chunked calls,
 	// but not the compact format.
 	chunkedArgument []byte
 }
@@ -284,9 +284,9 @@ func newEncodedResult(e diffCompressor, mixed *diffAccumulator, origin []byte, c
 	return r
 }
 
-// sendMixedDiffToNodes sends a mixed diff to all nodes in list, including those that have not contributed, because
+// sendMixedDiffToServers sends a mixed diff to all servers in list, including those that have not contributed, because
 // their models must stay current. It returns the fields of roundResult with the same names.
-func (r *roundRunner) sendMixedDiffToNodes(ctx context.Context, list []coord.Identity, described map[coord.Identity]changes.Diff, sent encodedResult) (missed []coord.Identity, leftCopies bool) {
+func (r *roundRunner) sendMixedDiffToServers(ctx context.Context, list []coord.Identity, described map[coord.Identity]changes.Diff, sent encodedResult) (missed []coord.Identity, leftCopies bool) {
 	pool := r.conns.acquire()
 	answers, errs := make([][]byte, len(list)), make([]error, len(list))
 	var calls sync.WaitGroup
@@ -323,7 +323,7 @@ func (r *roundRunner) sendMixedDiffToNodes(ctx context.Context, list []coord.Ide
 	return missed, leftCopies
 }
 
-// putOriginalDiffTo sends the mixed diff of a round to the node at addr, in the original Jubatus's format.
+// putOriginalDiffTo sends the mixed diff of a round to the server at addr, in the original Jubatus's format.
 func (r *roundRunner) putOriginalDiffTo(ctx context.Context, pool *rpc.Pool, addr string, sent encodedResult) error {
 	_, err := r.transfers.call(ctx, pool, addr, "put_diff", sent.chunkedArgument, nil)
 	switch {
@@ -349,7 +349,7 @@ func formatVersions(vs []uint64) string {
 	return "[" + strings.Join(list, ", ") + "]"
 }
 
-// formatAddresses formats nodes for the log: [ip:port, ip:port].
+// formatAddresses formats servers for the log: [ip:port, ip:port].
 func formatAddresses(nodes []coord.Identity) string {
 	list := make([]string, len(nodes))
 	for i, id := range nodes {

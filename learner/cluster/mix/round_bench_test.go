@@ -8,7 +8,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine/shared"
 )
 
-// BenchmarkRound measures a MIX of five nodes with small diffs.
+// BenchmarkRound measures a MIX of five servers with small diffs.
 func BenchmarkRound(b *testing.B) {
 	service := coordtest.NewFake()
 	var nodes []brittleNode

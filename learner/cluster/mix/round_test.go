@@ -17,7 +17,7 @@ func TestVersions(t *testing.T) {
 	}
 }
 
-// A node that is starting knows none of the mixer's methods, and a moment later all of them. Its diff
+// A server that is starting knows none of the mixer's methods, and a moment later all of them. Its diff
 // or model must not be taken without its version, or its updates would count again when it replays them.
 func TestNodeStartsBetweenTwoCalls(t *testing.T) {
 	for _, tt := range []struct {

@@ -46,7 +46,7 @@ func BenchmarkSteps(b *testing.B) {
 				train := make([]func([]byte) ([]byte, error), servers)
 				for i := range models {
 					env := goldentest.Env(true)
-					env.Foreign = false
+					env.CompatibilityMode = false
 					e := goldentest.Build(b, classifier.New, config, env)
 					models[i], train[i] = e.Mixables(), goldentest.Direct(e, "train")
 				}
@@ -94,7 +94,7 @@ func (s *steps) mix(b *testing.B, models [][]engine.Mixable) {
 				err = finite.Scan("classifier", received)
 			}
 			if err == nil {
-				_, err = all.addNodeDiff(received)
+				_, err = all.addServerDiff(received)
 			}
 			if err != nil {
 				b.Fatal(err)

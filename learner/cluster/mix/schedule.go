@@ -10,7 +10,7 @@ import (
 // checkInterval is the interval at which a mixer checks whether a MIX is due, while one may become due.
 const checkInterval = 500 * time.Millisecond
 
-// mixScheduler counts a node's updates, and decides when a MIX is due.
+// mixScheduler counts a server's updates, and decides when a MIX is due.
 type mixScheduler struct {
 	mu sync.Mutex
 
@@ -29,7 +29,7 @@ type mixScheduler struct {
 	sharesPromptly bool
 	pace           roundPacer
 
-	// diffStart is when this node began to make its diff for the present round.
+	// diffStart is when this server began to make its diff for the present round.
 	diffStart time.Time
 
 	// wakeups receives a value when the mixer may have something to do.
@@ -42,17 +42,17 @@ type mixScheduler struct {
 	roundTimer *time.Timer
 }
 
-// exampleCounts counts the examples that the node has learned: all of them, those that a MIX has shared, and those
+// exampleCounts counts the examples that the server has learned: all of them, those that a MIX has shared, and those
 // learned before the last diff was sent.
 type exampleCounts struct {
 	all, shared, sent uint64
 
-	// atModelStart is how many examples the node had learned when its model was last cleared or replaced.
+	// atModelStart is how many examples the server had learned when its model was last cleared or replaced.
 	atModelStart uint64
 }
 
-// hasLargeUnsharedFraction reports whether the unshared examples are a large share of all that the node has added to
-// the model. This is the case shortly after learning begins, when the nodes' models differ most, and an early MIX helps
+// hasLargeUnsharedFraction reports whether the unshared examples are a large share of all that the server has added to
+// the model. This is the case shortly after learning begins, when the servers' models differ most, and an early MIX helps
 // most.
 //
 // Such early rounds are cheap: their number grows only with the logarithm of the rate of examples.
@@ -94,8 +94,8 @@ func (c *mixScheduler) noteDiffSent(began time.Time) {
 	c.examples.sent = c.examples.all
 }
 
-// noteMixEnded records that a MIX has ended. includesOwnDiff is set if its result has this node's diff. It returns the
-// number of this node's examples in the MIX, and how long the MIX took.
+// noteMixEnded records that a MIX has ended. includesOwnDiff is set if its result has this server's diff. It returns the
+// number of this server's examples in the MIX, and how long the MIX took.
 func (c *mixScheduler) noteMixEnded(includesOwnDiff bool) (examples uint64, took time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -113,14 +113,14 @@ func (c *mixScheduler) noteMixEnded(includesOwnDiff bool) (examples uint64, took
 	return examples, c.pace.took
 }
 
-// noteLedRound records that this node has led a round since the time began, successfully or not.
+// noteLedRound records that this server has led a round since the time began, successfully or not.
 func (c *mixScheduler) noteLedRound(began time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.pace = roundPacer{began: began, took: time.Since(began), wasMaster: true}
 }
 
-// lastRoundStart returns when the latest round began in which this node took part, or the zero time.
+// lastRoundStart returns when the latest round began in which this server took part, or the zero time.
 func (c *mixScheduler) lastRoundStart() time.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -222,9 +222,9 @@ func (t mixThresholds) isDue(updates uint64, since time.Duration) bool {
 	return t.hasEnoughUpdates(updates) || (updates > 0 || t.evenIfIdle) && t.interval > 0 && since > t.interval
 }
 
-// These constants pace the rounds of a node that shares its updates promptly.
+// These constants pace the rounds of a server that shares its updates promptly.
 const (
-	// minRoundGap is the minimum time between the starts of two rounds, unless a large share of the node's examples is
+	// minRoundGap is the minimum time between the starts of two rounds, unless a large share of the server's examples is
 	// unshared (see exampleCounts.hasLargeUnsharedFraction).
 	minRoundGap = time.Second
 
@@ -232,24 +232,24 @@ const (
 	// allows.
 	roundTimeDivisor = 5
 
-	// lastMasterHeadStart is how much earlier than the others the node that led the last
+	// lastMasterHeadStart is how much earlier than the others the server that led the last
 	// round may start the next one, so that not all of them ask for the lock.
 	lastMasterHeadStart = 100 * time.Millisecond
 )
 
-// roundPacer determines when a node with Settings.Prompt may start its next round. The zero value is for a node that
+// roundPacer determines when a server with Settings.Prompt may start its next round. The zero value is for a server that
 // has not seen a round yet.
 type roundPacer struct {
-	// began is when the last round began. took is the time from then until this node received the result.
+	// began is when the last round began. took is the time from then until this server received the result.
 	began time.Time
 	took  time.Duration
 
-	// wasMaster is set if this node was the master of the last round.
+	// wasMaster is set if this server was the master of the last round.
 	wasMaster bool
 }
 
-// timeUntilRound returns how long after now a node with updates may start a round. It is 0 or less if it may start at
-// once. young is set if a large share of the node's examples is unshared, which allows shorter gaps.
+// timeUntilRound returns how long after now a server with updates may start a round. It is 0 or less if it may start at
+// once. young is set if a large share of the server's examples is unshared, which allows shorter gaps.
 func (p roundPacer) timeUntilRound(now time.Time, young bool) time.Duration {
 	if p.began.IsZero() {
 		return 0

@@ -14,15 +14,15 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// A node that has not received the result of a round does not know that its model is outdated. It only finds out in a
-// further round, and without updates there would be no further round. So the master pings such nodes, and leads a round
+// A server that has not received the result of a round does not know that its model is outdated. It only finds out in a
+// further round, and without updates there would be no further round. So the master pings such servers, and leads a round
 // when one answers.
 
-// missedStatusKey is the key in a master's status that lists the addresses of the nodes that missed its latest round,
+// missedStatusKey is the key in a master's status that lists the addresses of the servers that missed its latest round,
 // separated by commas.
 const missedStatusKey = "missed_last_mix"
 
-// stragglers tracks the registered nodes that have not received the result of the latest round. Only the node that led
+// stragglers tracks the registered servers that have not received the result of the latest round. Only the server that led
 // the round tracks them.
 type stragglers struct {
 	// changed receives a value when there are stragglers that must be pinged.
@@ -31,19 +31,19 @@ type stragglers struct {
 	mu    sync.Mutex
 	nodes []coord.Identity
 
-	// leadingRound is set while this node leads a round.
+	// leadingRound is set while this server leads a round.
 	leadingRound bool
 }
 
-// noteLeadingRound is called before this node leads a round.
+// noteLeadingRound is called before this server leads a round.
 func (s *stragglers) noteLeadingRound() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.leadingRound = true
 }
 
-// endRound is called after a round that this node has led. If the flag sent is set, the round has distributed a result,
-// and the nodes that missed it become the stragglers. Otherwise, the stragglers stay the same.
+// endRound is called after a round that this server has led. If the flag sent is set, the round has distributed a result,
+// and the servers that missed it become the stragglers. Otherwise, the stragglers stay the same.
 func (s *stragglers) endRound(sent bool, missed []coord.Identity) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -56,9 +56,9 @@ func (s *stragglers) endRound(sent bool, missed []coord.Identity) {
 	}
 }
 
-// forgetIfOtherNodeLed is called when this node receives a result. If another node has led that round, it is now
-// responsible for the stragglers, so this node forgets them.
-func (s *stragglers) forgetIfOtherNodeLed() {
+// forgetIfOtherServerLed is called when this server receives a result. If another server has led that round, it is now
+// responsible for the stragglers, so this server forgets them.
+func (s *stragglers) forgetIfOtherServerLed() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !s.leadingRound {
@@ -66,7 +66,7 @@ func (s *stragglers) forgetIfOtherNodeLed() {
 	}
 }
 
-// retainRegistered forgets the stragglers that are not in registered, and returns the others. A node that is no longer
+// retainRegistered forgets the stragglers that are not in registered, and returns the others. A server that is no longer
 // registered has lost its coordination session, and catches up by itself.
 func (s *stragglers) retainRegistered(registered []coord.Identity) []coord.Identity {
 	s.mu.Lock()
@@ -75,7 +75,7 @@ func (s *stragglers) retainRegistered(registered []coord.Identity) []coord.Ident
 	return slices.Clone(s.nodes)
 }
 
-// list returns a copy of the list of nodes that have missed the latest round of MIX.
+// list returns a copy of the list of servers that have missed the latest round of MIX.
 func (s *stragglers) list() []coord.Identity {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -86,12 +86,12 @@ func (s *stragglers) list() []coord.Identity {
 const pingInterval = time.Second
 
 // isRetryDueAfterPings reports whether to lead another round after n consecutive ping attempts in each of which at
-// least one straggler has answered. A node may answer pings and still fail in every round, so the retries back off
+// least one straggler has answered. A server may answer pings and still fail in every round, so the retries back off
 // exponentially, and end after about two minutes.
 func isRetryDueAfterPings(n uint) bool { return bits.OnesCount(n) == 1 && n <= 128 }
 
-// pingStragglersAndRetry pings the nodes that missed the latest round, and requests rounds while they answer. It
-// returns when there are no such nodes, or the mixer stops.
+// pingStragglersAndRetry pings the servers that missed the latest round, and requests rounds while they answer. It
+// returns when there are no such servers, or the mixer stops.
 func (m *linearMixer) pingStragglersAndRetry() {
 	for answers := uint(0); wait.Sleep(m.ctx, pingInterval); {
 		registered, err := m.View.Nodes(m.ctx, coord.NodesPath(m.Type, m.Name))
@@ -113,7 +113,7 @@ func (m *linearMixer) pingStragglersAndRetry() {
 	}
 }
 
-// answersPing reports whether the node id is reachable. It calls a method that does not exist, and expects that error.
+// answersPing reports whether the server id is reachable. It calls a method that does not exist, and expects that error.
 func (m *linearMixer) answersPing(id coord.Identity) bool {
 	ctx, cancel := context.WithTimeout(m.ctx, pingInterval)
 	defer cancel()

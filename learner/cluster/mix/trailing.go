@@ -5,7 +5,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// A payload has an array with one diff per mixable, and a node refuses the payload if that array has an unexpected
+// A payload has an array with one diff per mixable, and a server refuses the payload if that array has an unexpected
 // length. So what a release adds to the diffs of an engine cannot go into the array. It goes into a separate object
 // after the array, [trailingMarker, diff…, supplement…], of which earlier releases ignore what they do not know.
 

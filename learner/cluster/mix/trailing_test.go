@@ -16,7 +16,7 @@ func mixLedBy(t *testing.T, leader int, nodes [][]engine.Mixable) {
 	t.Helper()
 	all := newDiffAccumulator(nodes[leader])
 	for _, mixables := range nodes {
-		if _, err := all.addNodeDiff(appendDiffs(mixables, nil, true)); err != nil {
+		if _, err := all.addServerDiff(appendDiffs(mixables, nil, true)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -33,7 +33,7 @@ func mixLedBy(t *testing.T, leader int, nodes [][]engine.Mixable) {
 	}
 }
 
-// Nodes with and without a trailing mixable can both lead a MIX, and each update counts once.
+// Servers with and without a trailing mixable can both lead a MIX, and each update counts once.
 func TestTrailingMixables(t *testing.T) {
 	old, a, b := newModel("x"), newModel("x"), newModel("x")
 	nodes := [][]engine.Mixable{{old[0]}, {a[0], trailingCounts{a[1]}}, {b[0], trailingCounts{b[1]}}}
@@ -46,7 +46,7 @@ func TestTrailingMixables(t *testing.T) {
 	}
 }
 
-// signedCounts adds the name of its node to its diffs, as their supplement.
+// signedCounts adds the name of its server to its diffs, as their supplement.
 type signedCounts struct {
 	*shared.Counts
 	name   string
@@ -74,7 +74,7 @@ func (f *signedFold) AddSupplemented(diff, supplement *mpack.Reader) error {
 
 func (f *signedFold) AppendSupplement(b []byte) []byte { return mpack.AppendRaw(b, f.names) }
 
-// A result has a supplement only if all diffs had one, whichever node leads.
+// A result has a supplement only if all diffs had one, whichever server leads.
 func TestSupplements(t *testing.T) {
 	for names, want := range map[string]string{"ab": "ab", "ab-": "", "a-b": "", "-ab": ""} { // - knows no supplements
 		var nodes [][]engine.Mixable

@@ -39,12 +39,12 @@ func (p *participant) getModel(ctx context.Context, req *rpc.Request, out []byte
 	return mpack.AppendRawHeader(out, len(model.bytes)), nil
 }
 
-// copyTimeout is how long a node waits for a packed copy of its model to send. It must wait while the copy is being
-// made for another request, or while transfers to other nodes occupy all the copies that it may have.
+// copyTimeout is how long a server waits for a packed copy of its model to send. It must wait while the copy is being
+// made for another request, or while transfers to other servers occupy all the copies that it may have.
 const copyTimeout = time.Minute
 
 // packedModelCopy returns a packed copy of the model. If the flag described is set, the copy begins with the model's
-// version. Several nodes can receive the same copy.
+// version. Several servers can receive the same copy.
 func (p *participant) packedModelCopy(ctx context.Context, described bool, working func()) (payload, error) {
 	if err := errors.Join(p.journal.Ready(), p.server.Status.State().Barred); err != nil {
 		return payload{}, err
@@ -68,7 +68,7 @@ func (p *participant) packedModelCopy(ctx context.Context, described bool, worki
 }
 
 // getCheckpoint handles the method get_checkpoint. It returns the model as get_model does, but from a checkpoint file
-// if the node has a state directory. That takes longer, but hardly blocks the calls of clients.
+// if the server has a state directory. That takes longer, but hardly blocks the calls of clients.
 func (p *participant) getCheckpoint(_ []byte, working func()) (payload, error) {
 	if p.State == nil {
 		return p.packedModelCopy(p.ctx, false, working)
@@ -123,13 +123,13 @@ func packedModelInMappedFile(content []byte, release func()) (payload, error) {
 	return payload{bytes: model.Rest(), release: release, mapped: true}, nil
 }
 
-// installPeerModel installs another node's model by calling commit, unless that model lacks changes that the cluster
-// requires of every model. described is the model's version, or nil if that is not known. If this node has a journal,
+// installPeerModel installs another server's model by calling commit, unless that model lacks changes that the cluster
+// requires of every model. described is the model's version, or nil if that is not known. If this server has a journal,
 // it then replays those of its own changes that the new model lacks.
-func (p *participant) installPeerModel(ctx context.Context, described *changes.Model, commit func()) error {
+func (p *participant) installPeerModel(ctx context.Context, described *changes.ModelVersion, commit func()) error {
 	p.diffLock.Lock()
 	defer p.diffLock.Unlock()
-	if err := p.server.Floor.Adopt(ctx, described); err != nil {
+	if err := p.server.LowWaterMark.Adopt(ctx, described); err != nil {
 		return err
 	}
 	replaced := false
@@ -137,19 +137,19 @@ func (p *participant) installPeerModel(ctx context.Context, described *changes.M
 		p.changeModel(func() {
 			replaced = true
 			if described == nil {
-				described = &changes.Model{Changes: p.journal.Own(), Foreign: true}
+				described = &changes.ModelVersion{Changes: p.journal.Own(), Unknown: true}
 			}
-			// The original Jubatus has no epochs, so keep this node's epoch. A different number would look as if the
+			// The original Jubatus has no epochs, so keep this server's epoch. A different number would look as if the
 			// model had been cleared.
-			if described.Foreign {
-				described.Clears = max(described.Clears, p.replica.Version().Clears)
+			if described.Unknown {
+				described.Epoch = max(described.Epoch, p.replica.Version().Epoch)
 			}
 			p.replica.Replace(commit, *described)
 		})
 	}
 	p.sentIDs = nil
 	p.scheduler.markUpdatesShared()
-	// Until the replay is complete, the model equals no other in the cluster, so the node must not count as current.
+	// Until the replay is complete, the model equals no other in the cluster, so the server must not count as current.
 	p.server.Status.Report(membership.Copying)
 	replayed, err := p.journal.Take(ctx, replace)
 	if replayed > 0 {
@@ -183,7 +183,7 @@ func (p *participant) forgetUnsharedState() {
 func (p *participant) handleLoadModel(argument []byte, working func()) (payload, error) {
 	r := mpack.NewReader(argument)
 	d := mpack.Decode(&r)
-	var as changes.Model
+	var as changes.ModelVersion
 	as.Read(d)
 	if d.Err() != nil {
 		return payload{}, d.Err()
@@ -203,26 +203,26 @@ func (p *participant) handleLoadModel(argument []byte, working func()) (payload,
 
 // loadAsNewEpoch loads the model in file, in a cluster without a manifest, and returns the model's new version. The new
 // version is based on the parameter as. Its epoch is raised, if necessary, so that it exceeds the old model's.
-func (p *participant) loadAsNewEpoch(as changes.Model, file []byte) (changes.Model, error) {
+func (p *participant) loadAsNewEpoch(as changes.ModelVersion, file []byte) (changes.ModelVersion, error) {
 	p.diffLock.Lock()
 	defer p.diffLock.Unlock()
 	var failed error
-	err := p.Load(file, func(before changes.Model) changes.Model {
+	err := p.Load(file, func(before changes.ModelVersion) changes.ModelVersion {
 		failed = markAllShared(p.mixables)
-		as.Clears, as.Changes = max(as.Clears, before.Clears+1), before.Changes
+		as.Epoch, as.Changes = max(as.Epoch, before.Epoch+1), before.Changes
 		return as
 	})
 	if err = cmp.Or(err, failed); err == nil && p.State != nil {
-		err = p.server.Floor.Exclude(p.ctx, as.Clears)
+		err = p.server.LowWaterMark.Exclude(p.ctx, as.Epoch)
 	}
 	return as, err
 }
 
-// markAllShared makes everything in the model count as shared. All nodes load the same file, so each of them would
+// markAllShared makes everything in the model count as shared. All servers load the same file, so each of them would
 // otherwise contribute the file's unshared changes to the next MIX. The caller must hold the model's lock for writing.
 func markAllShared(mixables []engine.Mixable) error {
 	all := newDiffAccumulator(mixables)
-	if _, err := all.addNodeDiff(appendDiffs(mixables, nil, false)); err != nil {
+	if _, err := all.addServerDiff(appendDiffs(mixables, nil, false)); err != nil {
 		return err
 	}
 	parts, err := splitDiffByMixable(all.appendTrailingDiffs(all.append(nil, false)), mixables)

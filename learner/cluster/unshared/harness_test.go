@@ -50,7 +50,7 @@ func newProcess(t *testing.T) *process {
 	store := manifest.Store{Coordinator: p.client, Type: "graph", Name: "m"}
 	p.Server = Server{
 		Member:  member.New(member.Options{Store: store, Identity: coord.Identity{Host: "A", Port: 9199}, Log: log}),
-		Divided: true, Foreign: true, DataDir: folder, SavePath: filepath.Join(folder, "part"), Now: time.Now, Log: log,
+		Divided: true, CompatibilityMode: true, DataDir: folder, SavePath: filepath.Join(folder, "part"), Now: time.Now, Log: log,
 		Restore: func(func(context.Context) error) {},
 		Model: Model{
 			Complete: func() bool { return !p.restoring },

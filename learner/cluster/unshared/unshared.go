@@ -27,9 +27,9 @@ const stoppingLimit = time.Second
 
 // Server is what a Persister needs of its server, which belongs to a cluster.
 type Server struct {
-	Member  *member.Member
-	Divided bool // as in service.Service
-	Foreign bool // whether the cluster may have servers of the original
+	Member            *member.Member
+	Divided           bool // as in service.Service
+	CompatibilityMode bool // whether the cluster may have servers of the original
 
 	State     string // the state directory of the options; empty if there is none
 	ModelPath string // the file of --model_file; empty if there is none
@@ -171,7 +171,7 @@ func (p *Persister) hasOwnData() bool {
 
 // recordPart records in the coordination tree that the server's part is in a directory or a file.
 func (p *Persister) recordPart(ctx context.Context, path string) {
-	if !p.server.Foreign {
+	if !p.server.CompatibilityMode {
 		return
 	}
 

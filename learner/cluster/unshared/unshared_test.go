@@ -166,7 +166,7 @@ func TestAnnounceAndReport(t *testing.T) {
 		warning          string
 	}{
 		"a directory of the user":      {[]change{chosenState}, directory, directory, restart},
-		"no servers of the original":   {[]change{chosenState, func(p *process) { p.Foreign = false }}, nowhere, nowhere, restart},
+		"no servers of the original":   {[]change{chosenState, func(p *process) { p.CompatibilityMode = false }}, nowhere, nowhere, restart},
 		"no directory":                 {[]change{updated}, nowhere, file, memory},
 		"no directory and no data":     {nil, nowhere, nowhere, memory},
 		"a directory of an agent":      {[]change{agentState, updated}, nowhere, file, ""},

@@ -12,9 +12,9 @@ import (
 
 // Contents are the data of a server.
 type Contents struct {
-	Model        changes.Model // the version of its model
-	Acknowledged changes.Set   // its own updates
-	Predictions  bool          // whether any wait for labels
+	Model        changes.ModelVersion  // the version of its model
+	Acknowledged changes.VersionVector // its own updates
+	Predictions  bool                  // whether any wait for labels
 }
 
 // survey is the result of Server.Contents. A goroutine of its own takes it, because the driver must not block.
@@ -43,7 +43,7 @@ func (s *survey) describe(r *health.Report, now manifest.Manifest, others health
 
 	switch withdrawn := others.Withdrawn(); {
 	case r.Withdrawn != "" && !s.Predictions:
-		r.Acknowledged = &health.Updates{Epoch: s.Model.Clears, Changes: s.Acknowledged}
+		r.Acknowledged = &health.Updates{Epoch: s.Model.Epoch, Changes: s.Acknowledged}
 	case r.Withdrawn == "" && len(withdrawn) > 0:
 		r.Mixed = s.mixed(withdrawn)
 	}
@@ -52,11 +52,11 @@ func (s *survey) describe(r *health.Report, now manifest.Manifest, others health
 // mixed returns the updates of some servers that the model has. It leaves out all others, so that the report does not
 // change with every MIX.
 func (s *survey) mixed(servers health.Reports) *health.Updates {
-	has := changes.Set{}
+	has := changes.VersionVector{}
 	for _, r := range servers {
 		if r.Acknowledged != nil {
 			has = has.Union(r.Acknowledged.Changes.Intersection(s.Model.Changes))
 		}
 	}
-	return &health.Updates{Epoch: s.Model.Clears, Changes: has}
+	return &health.Updates{Epoch: s.Model.Epoch, Changes: has}
 }

@@ -12,13 +12,13 @@ import (
 )
 
 func TestSurveyDescribesTheServer(t *testing.T) {
-	now := manifest.Manifest{Epoch: manifest.Epoch{Number: 7}, Floor: changes.Set{1: 2}, Roster: map[string]manifest.Member{"member": {Disk: true}}}
-	current := Contents{Model: changes.Model{Clears: 7, Changes: changes.Set{1: 5, 2: 3}}, Acknowledged: changes.Set{1: 6}}
+	now := manifest.Manifest{Epoch: manifest.Epoch{Number: 7}, LowWaterMark: changes.VersionVector{1: 2}, Roster: map[string]manifest.Member{"member": {Disk: true}}}
+	current := Contents{Model: changes.ModelVersion{Epoch: 7, Changes: changes.VersionVector{1: 5, 2: 3}}, Acknowledged: changes.VersionVector{1: 6}}
 	waiting, behind := current, current
 	waiting.Predictions = true
-	behind.Model.Changes = changes.Set{1: 1}
+	behind.Model.Changes = changes.VersionVector{1: 1}
 	withdrawnPeers := health.Reports{
-		{Withdrawn: "fault", Acknowledged: &health.Updates{Epoch: 7, Changes: changes.Set{2: 9}}},
+		{Withdrawn: "fault", Acknowledged: &health.Updates{Epoch: 7, Changes: changes.VersionVector{2: 9}}},
 		{Withdrawn: "fault"},
 	}
 
@@ -34,11 +34,11 @@ func TestSurveyDescribesTheServer(t *testing.T) {
 		{"a server outside the roster", current, 0, nil, health.Report{ID: "newcomer"}},
 		{"a model below the floor", behind, 0, nil, health.Report{ID: "member"}},
 		{"a withdrawn server", current, 0, nil, health.Report{
-			ID: "member", Withdrawn: "fault", Standby: true, Acknowledged: &health.Updates{Epoch: 7, Changes: changes.Set{1: 6}},
+			ID: "member", Withdrawn: "fault", Standby: true, Acknowledged: &health.Updates{Epoch: 7, Changes: changes.VersionVector{1: 6}},
 		}},
 		{"a withdrawn server with predictions", waiting, 0, withdrawnPeers, health.Report{ID: "member", Withdrawn: "fault", Standby: true}},
 		{"the peer of withdrawn servers", current, 0, withdrawnPeers, health.Report{
-			ID: "member", Standby: true, Mixed: &health.Updates{Epoch: 7, Changes: changes.Set{2: 3}},
+			ID: "member", Standby: true, Mixed: &health.Updates{Epoch: 7, Changes: changes.VersionVector{2: 3}},
 		}},
 	} {
 		synctest.Test(t, func(t *testing.T) {

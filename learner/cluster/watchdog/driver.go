@@ -301,7 +301,7 @@ func (d *driver) releaseClaim(ctx context.Context) error {
 // rejoin ends a withdrawal.
 func (d *driver) rejoin(reason string) {
 	d.Coordinator.Resume()
-	d.Returning()
+	d.Rejoining()
 	d.cause.Store(nil)
 
 	d.diskFault = false

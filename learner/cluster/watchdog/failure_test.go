@@ -15,7 +15,7 @@ import (
 var (
 	listReports  = request{"List", health.Path}
 	listServers  = request{"Children", coord.NodesPath(typ, name)}
-	readManifest = request{"Get", coord.FloorPath(typ, name)}
+	readManifest = request{"Get", coord.LowWaterMarkPath(typ, name)}
 )
 
 func TestAttemptToWithdraw(t *testing.T) {

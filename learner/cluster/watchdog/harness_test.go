@@ -136,7 +136,7 @@ func simulate(t *testing.T, test func(*testing.T, *rig)) {
 			Member:      member.New(member.Options{Store: store, Identity: identity(self), Machine: healthy(self).Machine, Epochs: true, Log: quiet}),
 			Coordinator: c, Client: rpc.ClientOptions{Dial: r.dial}, Log: quiet,
 			Contents: func() Contents { return Contents{} },
-			Returning: func() {
+			Rejoining: func() {
 				r.returns.Add(1)
 				if r.Withdrawn() == "" {
 					t.Error("the server accepts calls before Returning has ended")

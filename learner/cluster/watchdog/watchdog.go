@@ -30,8 +30,8 @@ type Server struct {
 	Member      *member.Member
 	Coordinator *connecting.Coordinator
 	Client      rpc.ClientOptions // for connections to peers
-	// Returning is called before a server that has withdrawn accepts the calls of proxies again.
-	Returning func()
+	// Rejoining is called before a server that has withdrawn accepts the calls of proxies again.
+	Rejoining func()
 	// Contents returns what the server has. It may block for as long as the disk hangs.
 	Contents func() Contents
 	Log      *slog.Logger

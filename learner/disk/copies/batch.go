@@ -14,9 +14,9 @@ import (
 
 // Origin says which server has made some updates, and to which model.
 type Origin struct {
-	Server string // its id
-	Run    uint64 // see package changes
-	Epoch  uint64
+	Server      string // its id
+	Incarnation uint64 // see package changes
+	Epoch       uint64
 }
 
 // Batch has all updates of one run and epoch whose numbers are greater than After, and at most Last. The numbers have gaps,
@@ -52,7 +52,7 @@ func (b Batch) Encode() []byte {
 	const headSize = 64
 	out := make([]byte, 0, headSize+len(b.records))
 	out = mpack.AppendRaw(mpack.AppendArrayHeader(out, 6), b.Server)
-	for _, n := range [...]uint64{b.Run, b.Epoch, b.After, b.Last} {
+	for _, n := range [...]uint64{b.Incarnation, b.Epoch, b.After, b.Last} {
 		out = mpack.AppendUint(out, n)
 	}
 	return mpack.AppendRaw(out, b.records)

@@ -36,13 +36,13 @@ func (all spans) continuedBy(b Batch) bool {
 }
 
 // reach returns the changes that a model would have with all copies that follow on its own without a gap.
-func (all spans) reach(model changes.Model) changes.Set {
+func (all spans) reach(model changes.ModelVersion) changes.VersionVector {
 	has := model.Changes.Union(nil)
 	for grown := true; grown; {
 		grown = false
 		for _, s := range all {
-			if s.Epoch == model.Clears && s.after <= has[s.Run] && has[s.Run] < s.last {
-				has[s.Run], grown = s.last, true
+			if s.Epoch == model.Epoch && s.after <= has[s.Incarnation] && has[s.Incarnation] < s.last {
+				has[s.Incarnation], grown = s.last, true
 			}
 		}
 	}
@@ -50,12 +50,12 @@ func (all spans) reach(model changes.Model) changes.Set {
 }
 
 // needed returns the spans that some model of a cluster may lack and could use. model is that of the holder.
-func (all spans) needed(floor changes.Floor, model changes.Model) spans {
+func (all spans) needed(mark changes.LowWaterMark, model changes.ModelVersion) spans {
 	reach := all.reach(model)
 	return slices.DeleteFunc(slices.Clone(all), func(s span) bool {
-		replaced := s.Epoch < floor.Clears
-		inEveryModel := s.Epoch == floor.Clears && floor.Changes.Has(s.Run, s.last)
-		afterGap := s.Epoch == model.Clears && !reach.Has(s.Run, s.last)
+		replaced := s.Epoch < mark.Epoch
+		inEveryModel := s.Epoch == mark.Epoch && mark.Changes.Has(s.Incarnation, s.last)
+		afterGap := s.Epoch == model.Epoch && !reach.Has(s.Incarnation, s.last)
 		return replaced || inEveryModel || afterGap
 	})
 }

@@ -107,7 +107,7 @@ func (s *Store) Arrived() <-chan struct{} { return s.arrived }
 // the updates of that run and epoch. The result is as safe as the mode demands.
 //
 // model returns the version of the holder's model. It is only called if the batch follows on no copy.
-func (s *Store) Hold(b Batch, model func() (changes.Model, error)) (has uint64, err error) {
+func (s *Store) Hold(b Batch, model func() (changes.ModelVersion, error)) (has uint64, err error) {
 	s.mu.Lock()
 	continued := b.After == 0 || s.index.continuedBy(b)
 	s.mu.Unlock()
@@ -117,10 +117,10 @@ func (s *Store) Hold(b Batch, model func() (changes.Model, error)) (has uint64, 
 		if err != nil {
 			return 0, err
 		}
-		if own.Clears != b.Epoch {
-			own = changes.Model{Clears: b.Epoch}
+		if own.Epoch != b.Epoch {
+			own = changes.ModelVersion{Epoch: b.Epoch}
 		}
-		if has = s.Reach(own)[b.Run]; has < b.After {
+		if has = s.Reach(own)[b.Incarnation]; has < b.After {
 			return has, nil
 		}
 	}
@@ -176,17 +176,17 @@ func (s *Store) cut() error {
 }
 
 // Reach returns the changes that a model would have after borrowing all copies that it can use.
-func (s *Store) Reach(model changes.Model) changes.Set {
+func (s *Store) Reach(model changes.ModelVersion) changes.VersionVector {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.index.reach(model)
 }
 
 // Read calls do for the updates of a run that a model lacks and can use, in order.
-func (s *Store) Read(model changes.Model, run uint64, do func(from Origin, number uint64, record []byte) error) error {
-	has := model.Changes[run]
+func (s *Store) Read(model changes.ModelVersion, incarnation uint64, do func(from Origin, number uint64, record []byte) error) error {
+	has := model.Changes[incarnation]
 	s.mu.Lock()
-	i := slices.IndexFunc(s.index, func(x span) bool { return x.Run == run && x.Epoch == model.Clears && x.last > has })
+	i := slices.IndexFunc(s.index, func(x span) bool { return x.Incarnation == incarnation && x.Epoch == model.Epoch && x.last > has })
 	if i < 0 {
 		s.mu.Unlock()
 		return nil
@@ -201,7 +201,7 @@ func (s *Store) Read(model changes.Model, run uint64, do func(from Origin, numbe
 
 	_, err = v.Read(first, func(_ uint64, content []byte, _ journal.Progress) error {
 		b, err := ReadBatch(new(mpack.NewReader(content)))
-		if usable := b.Run == run && b.Epoch == model.Clears && b.After <= has; err != nil || !usable {
+		if usable := b.Incarnation == incarnation && b.Epoch == model.Epoch && b.After <= has; err != nil || !usable {
 			return err
 		}
 		return b.each(func(number uint64, record []byte) error {
@@ -216,7 +216,7 @@ func (s *Store) Read(model changes.Model, run uint64, do func(from Origin, numbe
 }
 
 // Prune deletes the copies that no model of the cluster needs. model is that of the holder.
-func (s *Store) Prune(floor changes.Floor, model changes.Model) error {
+func (s *Store) Prune(mark changes.LowWaterMark, model changes.ModelVersion) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.log == nil {
@@ -226,7 +226,7 @@ func (s *Store) Prune(floor changes.Floor, model changes.Model) error {
 		return err
 	}
 
-	s.index = s.index.needed(floor, model)
+	s.index = s.index.needed(mark, model)
 	oldest := s.segment
 	if len(s.index) > 0 {
 		oldest = s.index[0].first

@@ -27,8 +27,8 @@ func batchOf(after uint64, numbers ...uint64) Batch {
 }
 
 // modelWith returns the version of a model that has the updates up to a number.
-func modelWith(last uint64) changes.Model {
-	return changes.Model{Clears: epoch, Changes: changes.Set{run: last}}
+func modelWith(last uint64) changes.ModelVersion {
+	return changes.ModelVersion{Epoch: epoch, Changes: changes.VersionVector{run: last}}
 }
 
 func succeed(t *testing.T, err error) {
@@ -41,7 +41,7 @@ func succeed(t *testing.T, err error) {
 type holder struct {
 	*Store
 	t     *testing.T
-	model changes.Model
+	model changes.ModelVersion
 }
 
 func openHolder(t *testing.T, dir string) *holder {
@@ -51,7 +51,7 @@ func openHolder(t *testing.T, dir string) *holder {
 	return h
 }
 
-func (h *holder) version() (changes.Model, error) { return h.model, nil }
+func (h *holder) version() (changes.ModelVersion, error) { return h.model, nil }
 
 func (h *holder) hold(b Batch, want uint64) {
 	h.t.Helper()
@@ -61,7 +61,7 @@ func (h *holder) hold(b Batch, want uint64) {
 }
 
 // expect checks which records a model can borrow.
-func (h *holder) expect(model changes.Model, want string) {
+func (h *holder) expect(model changes.ModelVersion, want string) {
 	h.t.Helper()
 	var records []string
 	last := model.Changes[run]
@@ -86,7 +86,7 @@ func TestEachCopyIsBorrowedOnce(t *testing.T) {
 		h.expect(modelWith(0), "[2 3 6 7]")
 		h.expect(modelWith(4), "[6 7]")
 		h.expect(modelWith(7), "[]")
-		h.expect(changes.Model{Clears: epoch + 1}, "[]")
+		h.expect(changes.ModelVersion{Epoch: epoch + 1}, "[]")
 	}
 }
 
@@ -101,31 +101,31 @@ func TestNoBatchLeavesAGap(t *testing.T) {
 	h.expect(modelWith(3), "[]")
 
 	// The same numbers in a model of another epoch say nothing about these updates.
-	h.model = changes.Model{Clears: epoch - 1, Changes: changes.Set{run: 20}}
+	h.model = changes.ModelVersion{Epoch: epoch - 1, Changes: changes.VersionVector{run: 20}}
 	h.hold(batchOf(20, 21), 0)
 }
 
 func TestPruning(t *testing.T) {
 	for name, test := range map[string]struct {
-		floor    changes.Floor
-		model    changes.Model
-		segments int
+		lowWaterMark changes.LowWaterMark
+		model        changes.ModelVersion
+		segments     int
 	}{
-		"only the holder has them":    {changes.Floor{Clears: epoch}, modelWith(9), 3},
-		"all models have the first":   {changes.Floor{Clears: epoch, Changes: changes.Set{run: 5}}, modelWith(9), 2},
-		"all models have both":        {changes.Floor{Clears: epoch, Changes: changes.Set{run: 9}}, modelWith(9), 1},
-		"the model was cleared":       {changes.Floor{Clears: epoch + 1}, changes.Model{Clears: epoch + 1}, 1},
-		"they are of the next epoch":  {changes.Floor{Clears: epoch - 1, Changes: changes.Set{run: 9}}, changes.Model{Clears: epoch - 1}, 3},
-		"updates before them are off": {changes.Floor{Clears: epoch}, modelWith(1), 1},
+		"only the holder has them":    {changes.LowWaterMark{Epoch: epoch}, modelWith(9), 3},
+		"all models have the first":   {changes.LowWaterMark{Epoch: epoch, Changes: changes.VersionVector{run: 5}}, modelWith(9), 2},
+		"all models have both":        {changes.LowWaterMark{Epoch: epoch, Changes: changes.VersionVector{run: 9}}, modelWith(9), 1},
+		"the model was cleared":       {changes.LowWaterMark{Epoch: epoch + 1}, changes.ModelVersion{Epoch: epoch + 1}, 1},
+		"they are of the next epoch":  {changes.LowWaterMark{Epoch: epoch - 1, Changes: changes.VersionVector{run: 9}}, changes.ModelVersion{Epoch: epoch - 1}, 3},
+		"updates before them are off": {changes.LowWaterMark{Epoch: epoch}, modelWith(1), 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			h := openHolder(t, t.TempDir())
 			h.model = modelWith(2)
 			h.hold(batchOf(2, 5), 5)
-			succeed(t, h.Prune(changes.Floor{Clears: epoch}, h.model))
+			succeed(t, h.Prune(changes.LowWaterMark{Epoch: epoch}, h.model))
 			h.hold(batchOf(5, 9), 9)
 
-			succeed(t, h.Prune(test.floor, test.model))
+			succeed(t, h.Prune(test.lowWaterMark, test.model))
 			if files, _ := filepath.Glob(filepath.Join(h.dir, "*")); len(files) != test.segments {
 				t.Errorf("the files are %v, want %d", files, test.segments)
 			}

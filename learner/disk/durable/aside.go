@@ -65,7 +65,7 @@ func (c *checkpointer) Retire(ctx context.Context, keep replica.Retention) (asid
 func (c *checkpointer) isUnchangedSinceClear() bool {
 	c.Model.RLock()
 	defer c.Model.RUnlock()
-	return c.Shared.Name == 0 && c.rec.journal.Stats().Next <= c.rec.epochStart+1
+	return c.Version.Name == 0 && c.rec.journal.Stats().Next <= c.rec.epochStart+1
 }
 
 // flushBeforeSettingAside brings the checkpoint and the journal on disk up to date, so that hard links to their files

@@ -60,11 +60,11 @@ func (c *checkpointer) copyModel(x checkpointInfo, m memoryUsage) (s snapshot, e
 	b := make([]byte, 0, room)
 	c.Model.RLock()
 	defer c.Model.RUnlock()
-	o := Origin{c.Cluster, c.Foreign, *c.Shared, c.rec.epochStart}
+	o := Origin{c.Cluster, c.CompatibilityMode, *c.Version, c.rec.epochStart}
 	s.state = engine.AppendState(o.appendEncoded(nil), c.Engine)
 	s.model = c.Engine.Pack(b)
 	s.config = c.rec.declarations.Present().Text
-	s.size, s.mixedChanges, s.updatePause = int64(len(s.model)+len(s.state)), o.Shared.Changes, x.updatePause+time.Since(s.start)
+	s.size, s.mixedChanges, s.updatePause = int64(len(s.model)+len(s.state)), o.Version.Changes, x.updatePause+time.Since(s.start)
 	return s, nil
 }
 
@@ -166,7 +166,7 @@ func (c *checkpointer) loadCheckpoint(next uint64, other string) (cluster string
 			defer c.Model.Unlock()
 			rest := mpack.NewReader(state)
 			if err = o.decodeFrom(&rest); err == nil {
-				c.rec.installModelAndVersion(commit, o.Shared, o.epochStart)
+				c.rec.installModelAndVersion(commit, o.Version, o.epochStart)
 				c.rec.declarations.Use(learned)
 				err = engine.ReadState(&rest, c.Engine)
 			}
@@ -178,7 +178,7 @@ func (c *checkpointer) loadCheckpoint(next uint64, other string) (cluster string
 
 	// Do not accept a time in the future, which would postpone all further checkpoints until then.
 	at := clock.Anchor(time.Unix(f.System.Time, 0), c.Now())
-	c.last.Store(&checkpointInfo{nextRecord: next, at: at, size: int64(len(f.User) + len(state)), growthPerJournalByte: 1, mixedChanges: c.Shared.Changes})
+	c.last.Store(&checkpointInfo{nextRecord: next, at: at, size: int64(len(f.User) + len(state)), growthPerJournalByte: 1, mixedChanges: c.Version.Changes})
 	return o.Cluster, nil
 }
 
@@ -210,9 +210,9 @@ type Origin struct {
 	// Cluster is the name of the server's cluster, or empty if it was standalone.
 	Cluster string
 
-	// Foreign and Shared are the values that Options.Foreign and Options.Shared had when the checkpoint was written.
-	Foreign bool
-	Shared  changes.Model
+	// CompatibilityMode and Shared are the values that Options.CompatibilityMode and Options.Version had when the checkpoint was written.
+	CompatibilityMode bool
+	Version           changes.ModelVersion
 
 	// epochStart is the number of the first journal record since the model was last cleared or replaced.
 	epochStart uint64
@@ -220,13 +220,13 @@ type Origin struct {
 
 func (o *Origin) appendEncoded(b []byte) []byte {
 	b = mpack.AppendRaw(mpack.AppendArrayHeader(b, 4), o.Cluster)
-	return o.Shared.Append(mpack.AppendUint(mpack.AppendBool(b, o.Foreign), o.epochStart))
+	return o.Version.Append(mpack.AppendUint(mpack.AppendBool(b, o.CompatibilityMode), o.epochStart))
 }
 
 // decodeFrom decodes o from the beginning of a checkpoint's state, and leaves r at the engine's state, which follows.
 func (o *Origin) decodeFrom(r *mpack.Reader) error {
 	d := mpack.Decode(r)
-	d.Tuple(&o.Cluster, &o.Foreign, &o.epochStart, o.Shared.Read)
+	d.Tuple(&o.Cluster, &o.CompatibilityMode, &o.epochStart, o.Version.Read)
 	return d.Err()
 }
 

@@ -58,13 +58,13 @@ type checkpointInfo struct {
 
 	// mixedChanges is the version vector of the checkpoint's model: the changes of all servers that MIX has added to
 	// it.
-	mixedChanges changes.Set
+	mixedChanges changes.VersionVector
 
 	// inAllCheckpoints is the set of changes received through MIX that both this checkpoint and the previous one
 	// contain, or nil if that is not known.
-	inAllCheckpoints changes.Set
+	inAllCheckpoints changes.VersionVector
 
-	// modelName identifies the version of the checkpoint's model; see changes.Model.Name.
+	// modelName identifies the version of the checkpoint's model; see changes.ModelVersion.Name.
 	modelName uint64
 
 	// unreplayableChanges is the value that the counter journalRecorder.unreplayableChanges had at this checkpoint. If
@@ -327,8 +327,8 @@ func (c *checkpointer) Flush(ctx context.Context) error {
 
 // Kept returns the changes, as a version vector, that the present model and all checkpoints on disk contain. The server
 // thus has them after any restart. The caller must hold the model's lock.
-func (c *checkpointer) Kept() changes.Set {
-	return c.Shared.Changes.Intersection(c.last.Load().inAllCheckpoints)
+func (c *checkpointer) Kept() changes.VersionVector {
+	return c.Version.Changes.Intersection(c.last.Load().inAllCheckpoints)
 }
 
 // Copies returns how many bytes of memory the copy of the model for a checkpoint occupies now.

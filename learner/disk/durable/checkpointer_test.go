@@ -33,11 +33,11 @@ func TestCheckpointAfterMix(t *testing.T) {
 			return s.newest()
 		}
 
-		mixed := changes.Set{7: 1}
-		s.locked(func() { s.Shared.Changes = mixed })
+		mixed := changes.VersionVector{7: 1}
+		s.locked(func() { s.Version.Changes = mixed })
 		written := afterPeriod()
-		if origin, err := ReadOrigin(s.Dir, written); err != nil || !maps.Equal(origin.Shared.Changes, mixed) {
-			t.Errorf("the last checkpoint has the changes %v: %v", origin.Shared.Changes, err)
+		if origin, err := ReadOrigin(s.Dir, written); err != nil || !maps.Equal(origin.Version.Changes, mixed) {
+			t.Errorf("the last checkpoint has the changes %v: %v", origin.Version.Changes, err)
 		}
 
 		if next := afterPeriod(); next != written {
@@ -75,14 +75,14 @@ func TestCheckpointOfAnotherProcess(t *testing.T) {
 		want              string
 	}{
 		"the journal has all changes": {nothing, func(s *server) { s.push("b") }, true, "ab"},
-		"a MIX is not in the journal": {func(s *server) { s.locked(func() { s.Shared.Name++ }) }, nothing, false, "a"},
+		"a MIX is not in the journal": {func(s *server) { s.locked(func() { s.Version.Name++ }) }, nothing, false, "a"},
 		"another model is loaded":     {nothing, load, false, "loaded"},
 	} {
 		var s *server
 		s = openServer(t, newDir(t), func(o *Options) {
 			o.Checkpoint = func(ctx context.Context, dir string) error {
 				test.meanwhile(s)
-				return newServer(t, dir).Repeat(ctx)
+				return newServer(t, dir).Replay(ctx)
 			}
 		})
 		s.push("a")
@@ -126,8 +126,8 @@ func TestFullDiskStopsLearning(t *testing.T) {
 func TestJournalIsKeptForTheFloor(t *testing.T) {
 	const updates = 3
 	for name, test := range map[string]struct {
-		demanded, mixed uint64 // how many of the updates the floor demands, and MIX has shared
-		clears          uint64 // of the floor
+		demanded, mixed uint64 // how many of the updates the low-water mark demands, and MIX has shared
+		clears          uint64 // of the low-water mark
 		failure         error
 		first           uint64 // record that remains
 	}{
@@ -139,11 +139,11 @@ func TestJournalIsKeptForTheFloor(t *testing.T) {
 	} {
 		var s *server
 		s = openServer(t, newDir(t), inCluster, func(o *Options) {
-			o.Floor = func(context.Context) (changes.Floor, error) {
-				return changes.Floor{Clears: test.clears, Changes: changes.Set{s.runID: test.demanded}}, test.failure
+			o.LowWaterMark = func(context.Context) (changes.LowWaterMark, error) {
+				return changes.LowWaterMark{Epoch: test.clears, Changes: changes.VersionVector{s.incarnationID: test.demanded}}, test.failure
 			}
 		})
-		s.locked(func() { s.Shared.Changes = changes.Set{s.runID: test.mixed} })
+		s.locked(func() { s.Version.Changes = changes.VersionVector{s.incarnationID: test.mixed} })
 		for range updates {
 			s.push("a")
 			s.snapshot()

@@ -52,7 +52,7 @@ func (c *checkpointer) chooseWriterAndCheckpoint(ctx context.Context, child bool
 	// The checkpoint of a child process is verified by comparing model versions. A model that came from the original
 	// Jubatus (Foreign) has no version, so this process must copy it.
 	replayable := !c.rec.isModelUnjournaled() && !c.hasSharedBorrowedChanges()
-	if child && c.Checkpoint != nil && replayable && !c.rec.replica.Current().Foreign {
+	if child && c.Checkpoint != nil && replayable && !c.rec.replica.Current().Unknown {
 		if written, m := c.rec.journal.Stats().Bytes, measureMemory(); c.last.Load().shouldUseChildProcess(written, m) {
 			err := c.checkpointInChildProcess(ctx, last, m)
 			switch {
@@ -129,14 +129,14 @@ func (c *checkpointer) adoptChildProcessCheckpoint(x checkpointInfo, last *check
 	switch {
 	case err != nil:
 		return err
-	case x.nextRecord == last.nextRecord || origin.Shared.Name != x.modelName:
+	case x.nextRecord == last.nextRecord || origin.Version.Name != x.modelName:
 		return errors.New("the journal does not lead to the present model")
 	}
 	if err = checkpoint.Link(dir, x.nextRecord, c.Dir); err == nil {
 		x.at = clock.Anchor(time.Unix(info.Time, 0), c.Now())
 		x.took = time.Since(start)
 		x.size = info.Size
-		x.mixedChanges = origin.Shared.Changes
+		x.mixedChanges = origin.Version.Changes
 		c.setLastCheckpointAndPrune(x)
 	}
 	return err

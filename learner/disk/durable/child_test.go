@@ -40,7 +40,7 @@ func TestWriterOfACheckpoint(t *testing.T) {
 		"a model of arrays":         {prepare: func(*server) {}, arrays: true},
 		"a small model":             {prepare: func(s *server) { s.pretend(func(c *checkpointInfo) { c.size = 1 }) }},
 		"no other process":          {prepare: func(s *server) { s.Checkpoint = nil }},
-		"a model of the original":   {prepare: func(s *server) { s.locked(func() { s.Shared.Foreign = true }) }},
+		"a model of the original":   {prepare: func(s *server) { s.locked(func() { s.Version.Unknown = true }) }},
 		"a model without a journal": {prepare: func(s *server) { _ = s.setChangeRefusalReason(syscall.EIO) }},
 	} {
 		simulate(t, name, func(t *testing.T) {
@@ -51,7 +51,7 @@ func TestWriterOfACheckpoint(t *testing.T) {
 					if test.fails {
 						return errors.New("the process was killed")
 					}
-					return newServer(t, dir).Repeat(ctx)
+					return newServer(t, dir).Replay(ctx)
 				}
 			})
 			s.push("a")
@@ -196,7 +196,7 @@ func TestFailureOfAnotherProcess(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := openServer(t, newDir(t))
 			s.Checkpoint = func(ctx context.Context, dir string) error {
-				expectError(t, "Repeat", newServer(t, dir).Repeat(ctx), nil)
+				expectError(t, "Repeat", newServer(t, dir).Replay(ctx), nil)
 				return afterward(s, dir)
 			}
 			s.push("a")
@@ -212,9 +212,9 @@ func TestFailureOfAnotherProcess(t *testing.T) {
 // An adopted checkpoint counts with the changes that it has. It ends before a MIX that was open when the journal was cut.
 func TestAdoptedCheckpoint(t *testing.T) {
 	s := openServer(t, newDir(t), mixing)
-	s.Checkpoint = func(ctx context.Context, dir string) error { return newServer(t, dir, mixing).Repeat(ctx) }
-	mixed := changes.Set{7: 1}
-	s.locked(func() { s.Shared.Changes = mixed })
+	s.Checkpoint = func(ctx context.Context, dir string) error { return newServer(t, dir, mixing).Replay(ctx) }
+	mixed := changes.VersionVector{7: 1}
+	s.locked(func() { s.Version.Changes = mixed })
 	s.checkpointNow()
 	s.push("a")
 	open := s.journal.Stats().Next

@@ -33,8 +33,8 @@ func (r *journalRecorder) isCopied(method string) bool {
 // copyIfNeeded passes the journal's record with a number to the outbox. The caller must hold the model's lock.
 func (r *journalRecorder) copyIfNeeded(method string, number uint64, parts ...[]byte) {
 	if r.outbox != nil && r.isCopied(method) {
-		from := copies.Origin{Server: r.serverID, Run: r.runID, Epoch: r.Shared.Clears}
-		r.outbox.Add(from, number-r.runStart+1, parts...)
+		from := copies.Origin{Server: r.serverID, Incarnation: r.incarnationID, Epoch: r.Version.Epoch}
+		r.outbox.Add(from, number-r.incarnationStart+1, parts...)
 	}
 }
 
@@ -80,12 +80,12 @@ func (r *journalRecorder) ReadUpdates(after, last uint64, do func(number uint64,
 	}
 	defer v.Close()
 
-	from := r.runStart + after
+	from := r.incarnationStart + after
 	if from < v.First() {
 		return fmt.Errorf("the journal no longer has record %d", from)
 	}
 	err = readRecordsFrom(v, from, func(inJournal uint64, content []byte, _ journal.Progress) error {
-		number := inJournal - r.runStart + 1
+		number := inJournal - r.incarnationStart + 1
 		if number > last {
 			return errRecordReached
 		}

@@ -77,23 +77,23 @@ type Options struct {
 
 	// Cluster is the name of the server's cluster, or empty if it is standalone.
 	Cluster string
-	// Foreign is set if some servers of the cluster may run the original C++ Jubatus, as in engine.Env.Foreign. It is
+	// CompatibilityMode is set if some servers of the cluster may run the original C++ Jubatus, as in engine.Env.CompatibilityMode. It is
 	// recorded in each checkpoint.
-	Foreign bool
+	CompatibilityMode bool
 	// Mixing returns the functions that replay a recorded MIX on the given engine.
 	Mixing func(engine.Engine) Mixing
 	// Ring returns this server's id in the cluster's manifest, and the present assignment of keys to servers, if the
 	// manifest has a hash ring. The field is nil if the server uses no manifest.
 	Ring func() (server string, placement *manifest.Placement)
-	// Shared points to the version of the model, which says which changes it has in common with the other servers'
+	// Version points to the version of the model, which says which changes it has in common with the other servers'
 	// models. Model guards it.
-	Shared *changes.Model
-	// Floor returns the cluster's low-water mark: the changes that all its models must contain. The journal keeps the
-	// records of all later changes. If Floor is nil, the journal only reaches back to the oldest checkpoint.
-	Floor func(ctx context.Context) (changes.Floor, error)
+	Version *changes.ModelVersion
+	// LowWaterMark returns the cluster's low-water mark: the changes that all its models must contain. The journal keeps the
+	// records of all later changes. If LowWaterMark is nil, the journal only reaches back to the oldest checkpoint.
+	LowWaterMark func(ctx context.Context) (changes.LowWaterMark, error)
 	// First returns the version of the empty model with which the server begins in a new directory. The field is nil
 	// for a server whose model is never replaced by that of another server.
-	First func(ctx context.Context) (changes.Model, error)
+	First func(ctx context.Context) (changes.ModelVersion, error)
 
 	// Holders, if it is not nil, are the servers on other machines that store copies of this server's updates. This
 	// server then also stores theirs. It needs Ring and Floor.
@@ -128,7 +128,7 @@ type Store struct {
 
 // New returns a store with the options o. It does not touch the directory until Open, Restore or Repeat.
 func New(o Options) *Store {
-	o.Period, o.Shared = cmp.Or(o.Period, checkpointPeriod), cmp.Or(o.Shared, new(changes.Model))
+	o.Period, o.Version = cmp.Or(o.Period, checkpointPeriod), cmp.Or(o.Version, new(changes.ModelVersion))
 	if o.Locked == nil {
 		o.Locked = func() error { return nil }
 	}
@@ -136,7 +136,7 @@ func New(o Options) *Store {
 	o.Engine = stored
 	s := &Store{Options: o}
 	s.directory = stateDirectory{Options: &s.Options}
-	s.journalRecorder = journalRecorder{Options: &s.Options, replica: replica.New(o.Engine, o.Model, o.Shared), wakeCheckpointer: make(chan struct{}, 1)}
+	s.journalRecorder = journalRecorder{Options: &s.Options, replica: replica.New(o.Engine, o.Model, o.Version), wakeCheckpointer: make(chan struct{}, 1)}
 	s.journalRecorder.declarations = stored.Declarations
 	s.journalRecorder.ringDependentEngine, _ = stored.Engine.(owning.Dependent)
 	s.checkpointer = checkpointer{Options: &s.Options, rec: &s.journalRecorder, requests: make(chan chan<- error)}
@@ -186,7 +186,7 @@ func (s *Store) tryOpen(ctx context.Context) error {
 		}
 	}
 	if err == nil {
-		err = s.restorer.importForeignModel(ctx, next)
+		err = s.restorer.importUnversionedModel(ctx, next)
 	}
 	if err == nil {
 		err = s.restorer.updateColumnsAndCheckpoint(next)
@@ -211,11 +211,11 @@ func (s *Store) Restore(ctx context.Context) error {
 	return err
 }
 
-// Repeat restores the model from the directory, and writes a checkpoint of it. The store cannot be opened afterwards.
+// Replay restores the model from the directory, and writes a checkpoint of it. The store cannot be opened afterwards.
 //
 // If the journal ends during a MIX, the checkpoint has the model from before that MIX, because a checkpoint cannot
-// record which diff was sent. Repeat returns an error if a call that originally succeeded fails in the replay.
-func (s *Store) Repeat(ctx context.Context) error { return s.restoreOffline(ctx, restoreToCheckpoint) }
+// record which diff was sent. Replay returns an error if a call that originally succeeded fails in the replay.
+func (s *Store) Replay(ctx context.Context) error { return s.restoreOffline(ctx, restoreToCheckpoint) }
 
 // restoreOffline restores the model without opening the store.
 func (s *Store) restoreOffline(ctx context.Context, p restorePurpose) error {
@@ -248,16 +248,16 @@ func (s *Store) Clear(ctx context.Context, epoch uint64) error {
 // server was away. It does nothing unless the engine is an engine.Keeper, which keeps its own data when it adopts
 // another server's model. Other engines lose their outdated data in the adoption anyway.
 func (s *Store) ClearOutdated(ctx context.Context) error {
-	if !s.replica.Rejoin.Keeps || s.Floor == nil {
+	if !s.replica.Rejoin.Keeps || s.LowWaterMark == nil {
 		return nil
 	}
-	if floor, err := s.Floor(ctx); err != nil || s.replica.Current().Clears >= floor.Clears {
+	if mark, err := s.LowWaterMark(ctx); err != nil || s.replica.Current().Epoch >= mark.Epoch {
 		return err
 	}
 	return s.checkpointer.runExclusively(ctx, func() error { return s.journalRecorder.discardChangesBeforeClear(ctx) })
 }
 
-// Take calls replace, which installs another server's model and its version in Options.Shared. It then replays this
+// Take calls replace, which installs another server's model and its version in Options.Version. It then replays this
 // server's changes that the new model lacks, and returns their number.
 func (s *Store) Take(ctx context.Context, replace func()) (repeated int, err error) {
 	err = s.checkpointer.adoptModelAndCheckpoint(ctx, func() (err error) {

@@ -18,7 +18,7 @@ const clearMethod = "clear"
 // recordClear journals c as the clear that begins the present epoch, so that earlier changes are never replayed into a
 // later model. reset is set if the versions of the mixables were reset, too. The caller must hold the model's lock.
 func (r *journalRecorder) recordClear(c engine.Change, reset bool) {
-	c.Method, c.Outside = clearMethod, mpack.AppendUint(nil, r.Shared.Clears)
+	c.Method, c.Outside = clearMethod, mpack.AppendUint(nil, r.Version.Epoch)
 	if reset {
 		c.Outside = mpack.AppendBool(c.Outside, true)
 	}
@@ -59,7 +59,7 @@ func (r *journalRecorder) replayClear(number uint64, c engine.Change) error {
 
 // installModelAndVersion installs a model by calling commit, unless that is nil, and sets the model's version. since is
 // the number of the journal record with which that model's epoch began. The caller must hold the model's lock.
-func (r *journalRecorder) installModelAndVersion(commit func(), version changes.Model, since uint64) {
+func (r *journalRecorder) installModelAndVersion(commit func(), version changes.ModelVersion, since uint64) {
 	r.replica.Replace(commit, version)
 	r.epochStart = since
 }
@@ -103,7 +103,7 @@ func (r *journalRecorder) adoptPeerModel(ctx context.Context, replace func(), re
 	if err := r.ignoreErrorIfBestEffort(r.journal.Flush()); err != nil {
 		return 0, err
 	}
-	clears := r.Shared.Clears
+	epoch := r.Version.Epoch
 
 	// Until the replay has succeeded, a checkpoint would store a model that lacks acknowledged changes.
 	r.modelLacksChanges.Store(true)
@@ -119,7 +119,7 @@ func (r *journalRecorder) adoptPeerModel(ctx context.Context, replace func(), re
 	case rejoin.Keeps && r.bestEffort && r.receivedMixResult.Load():
 		// Nothing is replayed or cleared here: this server has been running all along, so it cannot have missed a
 		// clear. A different epoch only means that another server has loaded a file with its own part of the model.
-	case r.Shared.Clears != clears:
+	case r.Version.Epoch != epoch:
 		err = r.discardChangesBeforeClear(ctx)
 	case !rejoin.Keeps:
 		replayed, err = replay(ctx)
@@ -142,7 +142,7 @@ func (r *journalRecorder) discardChangesBeforeClear(ctx context.Context) error {
 		return r.ignoreErrorIfBestEffort(r.journal.Commit())
 	}
 	version, adopted := r.replica.Current(), r.declarations.Present()
-	err := r.replica.Clear(ctx, version.Clears, func() {
+	err := r.replica.Clear(ctx, version.Epoch, func() {
 		r.replica.Replace(nil, version)
 		r.declarations.Use(adopted)
 		r.recordClear(engine.Change{}, false)
@@ -157,7 +157,7 @@ func (r *journalRecorder) discardChangesBeforeClear(ctx context.Context) error {
 func (r *journalRecorder) Updated() bool {
 	r.Model.RLock()
 	defer r.Model.RUnlock()
-	return r.afterLastUpdate.Load() > r.epochStart || r.runStart > r.epochStart
+	return r.afterLastUpdate.Load() > r.epochStart || r.incarnationStart > r.epochStart
 }
 
 // Imported reports whether the model is still the one that a standalone server, or one of another

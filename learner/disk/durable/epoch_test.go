@@ -22,7 +22,7 @@ func (keeper) KeepsOwn() {}
 // comparer is an engine that repairs its data from other servers.
 type comparer struct{ *notes }
 
-func (comparer) Return(*engine.Call) error { return nil }
+func (comparer) Rejoin(*engine.Call) error { return nil }
 
 // comparingKeeper is both a keeper and a comparer.
 type comparingKeeper struct{ comparer }
@@ -36,11 +36,11 @@ func comparing(o *Options)           { o.Engine = comparer{o.Engine.(*notes)} }
 func keepingAndComparing(o *Options) { o.Engine = comparingKeeper{comparer{o.Engine.(*notes)}} }
 
 // takeOther takes the model "other:" with a version from another server.
-func (s *server) takeOther(version changes.Model) error {
+func (s *server) takeOther(version changes.ModelVersion) error {
 	_, err := s.Take(s.t.Context(), func() {
 		s.locked(func() {
 			s.notes.text = "other:"
-			*s.Shared = version
+			*s.Version = version
 		})
 	})
 	return err
@@ -76,9 +76,9 @@ func TestTakeByEngine(t *testing.T) {
 				s.mix("+")
 			}
 
-			succeed(t, s.takeOther(changes.Model{Name: 9, Clears: test.clears}))
+			succeed(t, s.takeOther(changes.ModelVersion{Name: 9, Epoch: test.clears}))
 
-			if version := s.replica.Current(); version.Name != 9 || version.Clears != test.clears {
+			if version := s.replica.Current(); version.Name != 9 || version.Epoch != test.clears {
 				t.Errorf("the version is %+v", version)
 			}
 			s.expectText(test.want)
@@ -99,7 +99,7 @@ func TestTakeAfterEarlierEvents(t *testing.T) {
 		}, "other:ab"},
 		"a checkpoint":   {(*server).checkpointNow, "other:ab"},
 		"a load":         {func(s *server) { succeed(s.t, s.load("loaded")) }, "other:b"},
-		"a missed clear": {func(s *server) { succeed(s.t, s.takeOther(changes.Model{Clears: 1})) }, "other:b"},
+		"a missed clear": {func(s *server) { succeed(s.t, s.takeOther(changes.ModelVersion{Epoch: 1})) }, "other:b"},
 		"a clear by a client": {func(s *server) {
 			s.locked(func() { s.Changed(engine.Change{Method: clearMethod}) })
 		}, "other:b"},
@@ -120,7 +120,7 @@ func TestTakeAfterEarlierEvents(t *testing.T) {
 			test.between(s)
 			s.push("b")
 
-			succeed(t, s.takeOther(changes.Model{Clears: s.Shared.Clears}))
+			succeed(t, s.takeOther(changes.ModelVersion{Epoch: s.Version.Epoch}))
 			s.expectText(test.want)
 		})
 	}
@@ -135,7 +135,7 @@ func TestTakeAfterRestarts(t *testing.T) {
 	third := openServer(t, second.crash(), inCluster)
 	third.push("e", "f")
 
-	succeed(t, third.takeOther(changes.Model{Changes: changes.Set{first.runID: 1, second.runID: 2, third.runID: 1}}))
+	succeed(t, third.takeOther(changes.ModelVersion{Changes: changes.VersionVector{first.incarnationID: 1, second.incarnationID: 2, third.incarnationID: 1}}))
 	third.expectText("other:bf")
 }
 
@@ -163,7 +163,7 @@ func TestTakeWithADamagedJournal(t *testing.T) {
 			}
 			succeed(t, test.damage(files.Glob(s.Dir, journalFiles+"*")[1]))
 
-			if err := s.takeOther(changes.Model{}); !errors.As(err, new(*journal.DamagedError)) {
+			if err := s.takeOther(changes.ModelVersion{}); !errors.As(err, new(*journal.DamagedError)) {
 				t.Errorf("Take returns %v", err)
 			}
 			expectError(t, "Flush", s.Flush(t.Context()), errIncomplete)
@@ -181,7 +181,7 @@ func TestTakeOnAFullDisk(t *testing.T) {
 		s.fill(journalFiles)
 		expectError(t, "an update", s.tryPush("a", 0), syscall.ENOSPC)
 
-		expectError(t, "Take", s.takeOther(changes.Model{}), syscall.ENOSPC)
+		expectError(t, "Take", s.takeOther(changes.ModelVersion{}), syscall.ENOSPC)
 		s.expectText("a")
 	})
 }
@@ -191,7 +191,7 @@ func TestFlushAfterTake(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := openServer(t, newDir(t), inCluster)
 		free := s.fill(checkpointFiles)
-		succeed(t, s.takeOther(changes.Model{}))
+		succeed(t, s.takeOther(changes.ModelVersion{}))
 		expectError(t, "Flush", s.Flush(t.Context()), syscall.ENOSPC)
 
 		free()
@@ -200,26 +200,26 @@ func TestFlushAfterTake(t *testing.T) {
 	})
 }
 
-// A keeper drops its data if the floor shows that it has missed a clear, and in no other case.
+// A keeper drops its data if the low-water mark shows that it has missed a clear, and in no other case.
 func TestClearOutdated(t *testing.T) {
-	floor := func(clears uint64, err error) func(*Options) {
+	mark := func(epoch uint64, err error) func(*Options) {
 		return func(o *Options) {
-			o.Floor = func(context.Context) (changes.Floor, error) { return changes.Floor{Clears: clears}, err }
+			o.LowWaterMark = func(context.Context) (changes.LowWaterMark, error) { return changes.LowWaterMark{Epoch: epoch}, err }
 		}
 	}
 	for name, test := range map[string]struct {
-		engine, floor func(*Options)
-		failure       error
-		want          string
+		engine, lowWaterMark func(*Options)
+		failure              error
+		want                 string
 	}{
-		"a missed clear":   {keeping, floor(1, nil), nil, ""},
-		"the same epoch":   {keeping, floor(0, nil), nil, "a"},
+		"a missed clear":   {keeping, mark(1, nil), nil, ""},
+		"the same epoch":   {keeping, mark(0, nil), nil, "a"},
 		"no floor":         {keeping, plain, nil, "a"},
-		"an unknown floor": {keeping, floor(1, context.DeadlineExceeded), context.DeadlineExceeded, "a"},
-		"another engine":   {plain, floor(1, nil), nil, "a"},
+		"an unknown floor": {keeping, mark(1, context.DeadlineExceeded), context.DeadlineExceeded, "a"},
+		"another engine":   {plain, mark(1, nil), nil, "a"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := openServer(t, newDir(t), test.engine, test.floor)
+			s := openServer(t, newDir(t), test.engine, test.lowWaterMark)
 			s.push("a")
 
 			expectError(t, "ClearOutdated", s.ClearOutdated(t.Context()), test.failure)
@@ -267,7 +267,7 @@ func TestReplayOfClear(t *testing.T) {
 
 			next := openServer(t, s.crash(), replayed.option)
 			next.expectText("")
-			if epoch := next.replica.Current().Clears; epoch != test.epoch {
+			if epoch := next.replica.Current().Epoch; epoch != test.epoch {
 				t.Errorf("the epoch is %d, want %d", epoch, test.epoch)
 			}
 			if live.resets != test.resets || replayed.resets != test.resets {
@@ -291,7 +291,7 @@ func TestFailedClear(t *testing.T) {
 	s := openServer(t, newDir(t), inCluster, func(o *Options) { o.Engine = stuckKeeper{keeper{o.Engine.(*notes)}} })
 	s.push("a")
 
-	expectError(t, "Take", s.takeOther(changes.Model{Clears: 1}), errStuck)
+	expectError(t, "Take", s.takeOther(changes.ModelVersion{Epoch: 1}), errStuck)
 	expectError(t, "Clear", s.Clear(t.Context(), 1), errStuck)
 	expectError(t, "Flush", s.Flush(t.Context()), errIncomplete)
 }
@@ -301,7 +301,7 @@ func TestStateOfAReplacedModel(t *testing.T) {
 	for name, replace := range map[string]func(*server) error{
 		"a clear": func(s *server) error { return s.Clear(t.Context(), 1) },
 		"a load":  func(s *server) error { return s.load("") },
-		"a take":  func(s *server) error { return s.takeOther(changes.Model{}) },
+		"a take":  func(s *server) error { return s.takeOther(changes.ModelVersion{}) },
 	} {
 		s := openServer(t, newDir(t), mixing)
 		s.modelImported.Store(true)

@@ -48,9 +48,9 @@ func (s *Store) Holds() bool { return s.Holders != nil }
 // Hold is copies.Store.Hold, and needs Holds. current returns an error unless the model is the cluster's latest.
 func (s *Store) Hold(b copies.Batch, current func() error) (has uint64, err error) {
 	defer s.Writes.End(s.Writes.Begin())
-	return s.held.Hold(b, func() (changes.Model, error) {
+	return s.held.Hold(b, func() (changes.ModelVersion, error) {
 		if err := current(); err != nil {
-			return changes.Model{}, err
+			return changes.ModelVersion{}, err
 		}
 		return s.replica.Current(), nil
 	})
@@ -60,7 +60,7 @@ func (s *Store) Hold(b copies.Batch, current func() error) (has uint64, err erro
 func (s *Store) CopiesArrived() <-chan struct{} { return s.held.Arrived() }
 
 // Owed returns the runs of which the server has copies that no MIX has brought, each with the number of its last copy.
-func (s *Store) Owed() changes.Set {
+func (s *Store) Owed() changes.VersionVector {
 	if !s.Holds() || !s.restored.Load() {
 		return nil
 	}
@@ -71,7 +71,7 @@ func (s *Store) Owed() changes.Set {
 }
 
 // Borrowed returns the changes of other servers that are in the model, and that no MIX has shared yet.
-func (r *journalRecorder) Borrowed() changes.Set {
+func (r *journalRecorder) Borrowed() changes.VersionVector {
 	if p := r.borrowed.Load(); p != nil {
 		return *p
 	}
@@ -80,14 +80,14 @@ func (r *journalRecorder) Borrowed() changes.Set {
 
 // Borrow replays the copies of a run that the model lacks, and returns their number. Own then includes them. No diff may
 // be made or added meanwhile.
-func (s *Store) Borrow(ctx context.Context, run uint64) (replayed int, err error) {
+func (s *Store) Borrow(ctx context.Context, incarnation uint64) (replayed int, err error) {
 	err = s.checkpointer.runExclusively(ctx, func() error {
 		has := s.replica.Current()
 		has.Changes = has.Changes.Union(s.Borrowed())
 
 		var last uint64
 		calls := newJournalPrescan()
-		err := s.held.Read(has, run, func(from copies.Origin, number uint64, record []byte) error {
+		err := s.held.Read(has, incarnation, func(from copies.Origin, number uint64, record []byte) error {
 			if err := s.replayCopy(ctx, from.Server, number, record, calls); err != nil {
 				return err
 			}
@@ -96,7 +96,7 @@ func (s *Store) Borrow(ctx context.Context, run uint64) (replayed int, err error
 			return nil
 		})
 		if replayed > 0 {
-			s.borrowed.Store(new(s.Borrowed().Union(changes.Set{run: last})))
+			s.borrowed.Store(new(s.Borrowed().Union(changes.VersionVector{incarnation: last})))
 		}
 
 		for _, l := range calls.audit.Losses() {
@@ -185,11 +185,11 @@ func (r *journalRecorder) pruneHeldCopies() error {
 	if r.held == nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), floorTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), lowWaterMarkTimeout)
 	defer cancel()
-	floor, err := r.Floor(ctx)
+	mark, err := r.LowWaterMark(ctx)
 	if err != nil {
 		return err
 	}
-	return r.held.Prune(floor, r.replica.Current())
+	return r.held.Prune(mark, r.replica.Current())
 }

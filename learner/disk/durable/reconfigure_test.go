@@ -170,7 +170,7 @@ func TestDeclarationsOfAnOutdatedKeeper(t *testing.T) {
 	_, err = s.Take(t.Context(), func() {
 		s.locked(func() {
 			s.declarations.Use(adopted)
-			s.Shared.Clears++
+			s.Version.Epoch++
 		})
 	})
 	if present := s.declarations.Present(); err != nil || present != adopted {

@@ -97,7 +97,7 @@ type mixRecord struct {
 	includesOwnDiff bool
 
 	// before and after are the model's versions before and after the MIX.
-	before, after changes.Model
+	before, after changes.ModelVersion
 
 	// calls are the broadcast updates, which every server must apply, that were distributed with the result of the MIX.
 	calls []engine.Change

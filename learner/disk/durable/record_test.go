@@ -30,7 +30,7 @@ func TestRecord(t *testing.T) {
 
 // The values that a client's call has recorded are never taken for the calls that a MIX has carried.
 func TestCarried(t *testing.T) {
-	var model changes.Model
+	var model changes.ModelVersion
 	outside := model.Append(model.Append(mpack.AppendBool(mpack.AppendArrayHeader(nil, 3), true)))
 	outside = replica.AppendCalls(outside, []engine.Change{{Method: "set_label", N: 1, Args: []byte("\xa1a")}})
 

@@ -48,13 +48,13 @@ type journalRecorder struct {
 	// journal and the following three fields are set by open.
 	journal *journal.Log
 
-	// earlierRuns are the earlier lifetimes of the server's process whose records are still in the journal.
-	earlierRuns []processRun
+	// earlierIncarnations are the earlier lifetimes of the server's process whose records are still in the journal.
+	earlierIncarnations []incarnationSpan
 
-	// runID identifies the present run, that is, this lifetime of the server's process. runStart is the number of the
+	// incarnationID identifies the present run, that is, this lifetime of the server's process. incarnationStart is the number of the
 	// run's first record.
-	runID    uint64
-	runStart uint64
+	incarnationID    uint64
+	incarnationStart uint64
 
 	// headerBuf, clock and epochStart are guarded by Model. headerBuf is a buffer that record reuses.
 	headerBuf []byte
@@ -96,7 +96,7 @@ type journalRecorder struct {
 	heldPositions copiedPositions
 
 	// borrowed has the result of Borrowed, or nil.
-	borrowed atomic.Pointer[changes.Set]
+	borrowed atomic.Pointer[changes.VersionVector]
 	// borrowedShared is the value of unreplayableChanges after a MIX has last shared borrowed changes.
 	borrowedShared atomic.Uint64
 }
@@ -104,18 +104,18 @@ type journalRecorder struct {
 // open continues the journal of a restored model with the record next. sent and imported are the initial values of
 // r.diffSent and r.modelImported.
 func (r *journalRecorder) open(next uint64, sent, imported bool) (err error) {
-	r.runStart = next
+	r.incarnationStart = next
 	r.diffSent.Store(sent)
 	r.modelImported.Store(imported)
 	r.lastCallID.Store(rand.Uint64())
-	if r.earlierRuns, err = readProcessRuns(r.Dir, next); err != nil {
+	if r.earlierIncarnations, err = readIncarnations(r.Dir, next); err != nil {
 		return err
 	}
 	if r.journal, err = journal.Open(r.Dir, next, r.Sync); err != nil {
 		return err
 	}
-	r.runID = r.journal.Run()
-	r.Writes.Committed(r.runID, 0)
+	r.incarnationID = r.journal.Incarnation()
+	r.Writes.Committed(r.incarnationID, 0)
 
 	if err := r.openHeldCopies(); err != nil {
 		return errors.Join(err, r.journal.Close())
@@ -133,7 +133,7 @@ func (r *journalRecorder) close() error {
 }
 
 // Fresh reports whether the state directory had no journal record when it was opened.
-func (r *journalRecorder) Fresh() bool { return r.runStart <= 1 }
+func (r *journalRecorder) Fresh() bool { return r.incarnationStart <= 1 }
 
 // Begin is called before a call that may change the model. If it returns nil, End must follow.
 func (r *journalRecorder) Begin(call Pauser) error {
@@ -282,13 +282,13 @@ func (r *journalRecorder) Sent() {
 // Mixed journals that result, a mixed diff, was added to the model. includesOwnDiff is set if result contains the diff
 // that this server has sent last. before is the version that the model had until then. The caller must hold the model's
 // lock.
-func (r *journalRecorder) Mixed(result []byte, includesOwnDiff bool, before changes.Model) {
+func (r *journalRecorder) Mixed(result []byte, includesOwnDiff bool, before changes.ModelVersion) {
 	r.Committed(result, includesOwnDiff, before, nil)
 }
 
 // Committed journals a mixed diff as Mixed does, together with calls, the broadcast updates that were distributed with
 // it. They go into the same record, because the model's new version counts them as applied.
-func (r *journalRecorder) Committed(result []byte, includesOwnDiff bool, before changes.Model, calls []engine.Change) {
+func (r *journalRecorder) Committed(result []byte, includesOwnDiff bool, before changes.ModelVersion, calls []engine.Change) {
 	r.diffSent.Store(false)
 	r.receivedMixResult.Store(true)
 
@@ -305,7 +305,7 @@ func (r *journalRecorder) Committed(result []byte, includesOwnDiff bool, before 
 		return
 	}
 	b := mpack.AppendBool(mpack.AppendArrayHeader(nil, 3), includesOwnDiff)
-	b = r.Shared.Append(before.Append(b))
+	b = r.Version.Append(before.Append(b))
 	if len(calls) > 0 {
 		b = replica.AppendCalls(b, calls)
 	}
@@ -341,7 +341,7 @@ func (r *journalRecorder) Commit() error {
 	if err := r.ignoreErrorIfBestEffort(r.journal.Commit()); err != nil {
 		return wrapAsUpdatesRefused(err)
 	}
-	r.Writes.Committed(r.runID, max(updated, r.runStart)-r.runStart)
+	r.Writes.Committed(r.incarnationID, max(updated, r.incarnationStart)-r.incarnationStart)
 	return nil
 }
 
@@ -372,7 +372,7 @@ func (r *journalRecorder) rotateJournalForCheckpoint(last uint64) (x checkpointI
 	write := r.Writes.Begin()
 	x.nextRecord, err = r.journal.Cut()
 	r.Writes.End(write)
-	x.modelName, x.unreplayableChanges = r.Shared.Name, r.startNextCheckpointInterval()
+	x.modelName, x.unreplayableChanges = r.Version.Name, r.startNextCheckpointInterval()
 	r.Model.RUnlock()
 	x.journalBytes, x.updatePause = r.journal.Stats().Bytes, time.Since(start)
 	return x, err

@@ -173,27 +173,27 @@ func TestOwnChanges(t *testing.T) {
 		first.push("a", "b")
 		writes := stall.New()
 		s := openServer(t, first.crash(), mixing, func(o *Options) { o.Writes = writes })
-		expect := func(what string, got, want changes.Set) {
+		expect := func(what string, got, want changes.VersionVector) {
 			t.Helper()
 			if !maps.Equal(got, want) {
 				t.Errorf("%s are %v, want %v", what, got, want)
 			}
 		}
-		expect("the changes after a restart", s.Own(), changes.Set{first.runID: 2})
+		expect("the changes after a restart", s.Own(), changes.VersionVector{first.incarnationID: 2})
 
 		s.push("c")
 		s.Sent()
 		s.mix("+")
 		s.Changed(engine.Change{Call: 7})
-		expect("the changes", s.Own(), changes.Set{first.runID: 2, s.runID: 4})
-		expect("the updates", s.Updates(), changes.Set{first.runID: 2, s.runID: 1})
+		expect("the changes", s.Own(), changes.VersionVector{first.incarnationID: 2, s.incarnationID: 4})
+		expect("the updates", s.Updates(), changes.VersionVector{first.incarnationID: 2, s.incarnationID: 1})
 
 		resume := disktest.Hang(s.Dir)
 		pushed := background(func() error { return s.tryPush("d", 0) })
-		expect("the acknowledged updates on a hung disk", writes.Acknowledged(s.Updates()), changes.Set{first.runID: 2, s.runID: 1})
+		expect("the acknowledged updates on a hung disk", writes.Acknowledged(s.Updates()), changes.VersionVector{first.incarnationID: 2, s.incarnationID: 1})
 		resume()
 		succeed(t, <-pushed)
-		expect("the acknowledged updates", writes.Acknowledged(s.Updates()), changes.Set{first.runID: 2, s.runID: 5})
+		expect("the acknowledged updates", writes.Acknowledged(s.Updates()), changes.VersionVector{first.incarnationID: 2, s.incarnationID: 5})
 	})
 }
 
@@ -312,9 +312,9 @@ func TestFailedSync(t *testing.T) {
 
 // The first record that a model lacks is in the earliest run of which it does not have all changes.
 func TestLacking(t *testing.T) {
-	runs := []processRun{{id: 7, first: 1, next: 3}, {id: 8, first: 3, next: 6}}
-	for want, has := range map[uint64]changes.Set{0: {7: 2, 8: 3}, 2: {7: 1, 8: 3}, 5: {7: 2, 8: 2}} {
-		if first, lacks := firstMissingRecord(runs, has); first != want || lacks != (want != 0) {
+	incarnations := []incarnationSpan{{id: 7, first: 1, next: 3}, {id: 8, first: 3, next: 6}}
+	for want, has := range map[uint64]changes.VersionVector{0: {7: 2, 8: 3}, 2: {7: 1, 8: 3}, 5: {7: 2, 8: 2}} {
+		if first, lacks := firstMissingRecord(incarnations, has); first != want || lacks != (want != 0) {
 			t.Errorf("a model with %v lacks record %d: %t", has, first, lacks)
 		}
 	}

@@ -47,8 +47,8 @@ func TestVersionAfterTheReplayOfAMix(t *testing.T) {
 			s.mix("") // which gives the model the name 1
 			s.checkpointNow()
 			s.locked(func() {
-				s.Shared.Name = after
-				s.Committed(nil, false, changes.Model{Name: before}, []engine.Change{pushing(test.carried)})
+				s.Version.Name = after
+				s.Committed(nil, false, changes.ModelVersion{Name: before}, []engine.Change{pushing(test.carried)})
 			})
 			succeed(t, s.Commit())
 
@@ -68,7 +68,7 @@ func TestVersionAfterTheReplayOfAMix(t *testing.T) {
 // A server skips the calls in the result of another model's MIX, because it gets that model again. A tool that reads the journal keeps them.
 func TestCallsInAMixOfAnotherModel(t *testing.T) {
 	s := openServer(t, newDir(t), mixing)
-	s.locked(func() { s.Committed([]byte("+"), false, changes.Model{Name: 7}, []engine.Change{pushing("c")}) })
+	s.locked(func() { s.Committed([]byte("+"), false, changes.ModelVersion{Name: 7}, []engine.Change{pushing("c")}) })
 	succeed(t, s.Commit())
 
 	openServer(t, s.crash(), mixing).expectText("")
@@ -85,7 +85,7 @@ func TestRestartDuringAMix(t *testing.T) {
 	succeed(t, first.Commit())
 
 	other := newServer(t, first.crash(), mixing)
-	succeed(t, other.Repeat(t.Context()))
+	succeed(t, other.Replay(t.Context()))
 	other.expectText("")
 
 	second := openServer(t, first.crash(), mixing)
@@ -209,7 +209,7 @@ func TestInterruptedRestore(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	expectError(t, "Open", newServer(t, dir).Open(ctx), context.Canceled)
-	expectError(t, "Repeat", newServer(t, dir).Repeat(ctx), context.Canceled)
+	expectError(t, "Repeat", newServer(t, dir).Replay(ctx), context.Canceled)
 	expectModel(t, dir, "a")
 
 	if list, err := checkpoint.List(dir); err != nil || len(list) != 1 {
@@ -290,7 +290,7 @@ func TestJournalWithoutItsBeginning(t *testing.T) {
 func joining(failure error) func(*Options) {
 	return func(o *Options) {
 		inCluster(o)
-		o.First = func(context.Context) (changes.Model, error) { return changes.Model{Clears: 7}, failure }
+		o.First = func(context.Context) (changes.ModelVersion, error) { return changes.ModelVersion{Epoch: 7}, failure }
 	}
 }
 
@@ -303,7 +303,7 @@ func TestFirstEpoch(t *testing.T) {
 	first.push("a")
 	second := openServer(t, first.crash(), inCluster)
 
-	if epoch := second.replica.Current().Clears; epoch != 7 {
+	if epoch := second.replica.Current().Epoch; epoch != 7 {
 		t.Errorf("the epoch is %d", epoch)
 	}
 	if !first.Fresh() || second.Fresh() {
@@ -320,13 +320,13 @@ func TestMoveIntoACluster(t *testing.T) {
 	expectError(t, "Open without the cluster's epoch", unknownEpoch.Open(t.Context()), context.Canceled)
 
 	s := openServer(t, dir, joining(nil))
-	if epoch := s.replica.Current().Clears; epoch != 7 || !s.Imported() {
+	if epoch := s.replica.Current().Epoch; epoch != 7 || !s.Imported() {
 		t.Errorf("the epoch is %d, and Imported is %t", epoch, s.Imported())
 	}
 	s.push("b")
 	openServer(t, s.crash(), inCluster).expectText("ab")
 
-	succeed(t, s.takeOther(changes.Model{Clears: 7}))
+	succeed(t, s.takeOther(changes.ModelVersion{Epoch: 7}))
 	s.expectText("other:b")
 	kept := files.Glob(dir, unmergedPrefix+"*")
 	if len(kept) != 1 || s.Imported() {
@@ -344,7 +344,7 @@ func TestMoveOutOfACluster(t *testing.T) {
 
 	s.expectText("a")
 	kept := files.Glob(dir, unmergedPrefix+"*")
-	if epoch := s.replica.Current().Clears; epoch != 0 || len(kept) > 0 {
+	if epoch := s.replica.Current().Epoch; epoch != 0 || len(kept) > 0 {
 		t.Errorf("the epoch is %d, and %q are kept", epoch, kept)
 	}
 }

@@ -90,7 +90,7 @@ func (r *restorer) replayRecord(ctx context.Context, number uint64, content []by
 	c := &r.call
 	*c = engine.Call{Context: ctx, Out: c.Out[:0]}
 	c.Begin(r.Model, m.Lock)
-	c.Repeat(change)
+	c.Replay(change)
 	defer func() {
 		c.Unlock()
 		if p := recover(); p != nil {
@@ -172,7 +172,7 @@ func (r *restorer) replayMix(c engine.Change) error {
 
 	// Skip the result of the MIX if it was originally added to a different model from the one that the replay has
 	// built. That happens if the server had adopted another server's model in between.
-	otherModel := x.before.Name != r.Shared.Name || x.before.Clears != r.Shared.Clears
+	otherModel := x.before.Name != r.Version.Name || x.before.Epoch != r.Version.Epoch
 	lacksSentDiff := x.includesOwnDiff && !r.diffSent
 	if otherModel || lacksSentDiff {
 		// A model that is restored only to be read does not catch up from another server afterwards. So apply the
@@ -201,8 +201,8 @@ func (r *restorer) replayMix(c engine.Change) error {
 // replayMissingChanges replays this server's changes that its newly adopted model lacks, and returns their number. It
 // skips broadcast updates, because the server from which the model came has received them, too.
 func (r *restorer) replayMissingChanges(ctx context.Context) (repeated int, err error) {
-	has, runs := r.Shared.Changes, r.rec.runsUpToRecord(r.rec.journal.Stats().Next)
-	from, ok := firstMissingRecord(runs, has)
+	has, incarnations := r.Version.Changes, r.rec.incarnationsUpToRecord(r.rec.journal.Stats().Next)
+	from, ok := firstMissingRecord(incarnations, has)
 	if !ok {
 		return 0, nil
 	}
@@ -229,15 +229,15 @@ func (r *restorer) replayMissingChanges(ctx context.Context) (repeated int, err 
 	}
 
 	err = readRecordsFrom(v, from, func(number uint64, content []byte, _ journal.Progress) error {
-		for number >= runs[0].next {
-			runs = runs[1:]
+		for number >= incarnations[0].next {
+			incarnations = incarnations[1:]
 		}
 		c, err := ReadRecord(content)
 		if replay.IsRing(&c) {
 			return r.replayHashRingRecord(&c)
 		}
 		m, ok := r.lookUpJournaledMethod(c.Method)
-		if err != nil || IsMix(c.Method) || ok && m.Routing == service.Broadcast || has.Has(runs[0].id, number-runs[0].first+1) {
+		if err != nil || IsMix(c.Method) || ok && m.Routing == service.Broadcast || has.Has(incarnations[0].id, number-incarnations[0].first+1) {
 			return err
 		}
 		repeated++

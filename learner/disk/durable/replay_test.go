@@ -27,8 +27,8 @@ func (s *server) mix(result string) {
 // addResult is like mix without the commit.
 func (s *server) addResult(result string) {
 	s.locked(func() {
-		before := *s.Shared
-		s.Shared.Name++
+		before := *s.Version
+		s.Version.Name++
 		s.notes.text += result
 		s.Mixed([]byte(result), true, before)
 	})
@@ -50,8 +50,8 @@ func TestReplayOfMix(t *testing.T) {
 		"nothing":                   {func(*server) {}, "a+"},
 		"an update":                 {func(s *server) { s.push("b") }, "ab+"},
 		"a checkpoint":              {(*server).checkpointNow, "a"},
-		"a model without a record":  {func(s *server) { s.locked(func() { *s.Shared = changes.Model{Name: 7} }) }, "a"},
-		"an epoch without a record": {func(s *server) { s.locked(func() { *s.Shared = changes.Model{Clears: 7} }) }, "a"},
+		"a model without a record":  {func(s *server) { s.locked(func() { *s.Version = changes.ModelVersion{Name: 7} }) }, "a"},
+		"an epoch without a record": {func(s *server) { s.locked(func() { *s.Version = changes.ModelVersion{Epoch: 7} }) }, "a"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := openServer(t, newDir(t), mixing)
@@ -86,7 +86,7 @@ func TestRepeatStopsAtAnOpenMix(t *testing.T) {
 	s.push("b")
 
 	other := newServer(t, s.crash(), mixing)
-	if err := other.Repeat(t.Context()); err != nil || other.notes.text != "+a" {
+	if err := other.Replay(t.Context()); err != nil || other.notes.text != "+a" {
 		t.Errorf("the checkpoint has %q: %v", other.notes.text, err)
 	}
 }
@@ -100,8 +100,8 @@ func TestClearedUpdatesStayCleared(t *testing.T) {
 	s.push("b")
 
 	next := openServer(t, s.crash(), inCluster)
-	if version := next.replica.Current(); next.notes.text != "b" || version.Clears != epoch {
-		t.Errorf("the restored model is %q, in epoch %d", next.notes.text, version.Clears)
+	if version := next.replica.Current(); next.notes.text != "b" || version.Epoch != epoch {
+		t.Errorf("the restored model is %q, in epoch %d", next.notes.text, version.Epoch)
 	}
 
 	_, err := next.Take(t.Context(), func() { next.locked(func() { next.notes.text = "other:" }) })

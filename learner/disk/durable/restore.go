@@ -51,7 +51,7 @@ type restorePurpose uint8
 const (
 	restoreToServe      restorePurpose = iota // Store.Open restores the model to answer calls
 	restoreToRead                             // Store.Restore only reads the model
-	restoreToCheckpoint                       // Store.Repeat writes a checkpoint of the model
+	restoreToCheckpoint                       // Store.Replay writes a checkpoint of the model
 )
 
 // progressLogPeriod is the time between two log lines about the progress of a replay.
@@ -180,7 +180,7 @@ func (r *restorer) writeFirstCheckpoint(ctx context.Context) (next uint64, err e
 // resetModelVersion gives the model the version of an empty model, without changing its contents. since is the number
 // of the journal record with which the model's epoch begins.
 func (r *restorer) resetModelVersion(ctx context.Context, since uint64) (err error) {
-	var version changes.Model
+	var version changes.ModelVersion
 	if r.First != nil {
 		if version, err = r.First(ctx); err != nil {
 			return err
@@ -192,10 +192,10 @@ func (r *restorer) resetModelVersion(ctx context.Context, since uint64) (err err
 	return nil
 }
 
-// importForeignModel takes over a model that was written in another cluster, or by a standalone server. It resets the
+// importUnversionedModel takes over a model that was written in another cluster, or by a standalone server. It resets the
 // model's version, so that the whole model counts as this server's own and not as shared with other servers. It then
 // writes a checkpoint that covers all records before number next. It does nothing if the model is from this cluster.
-func (r *restorer) importForeignModel(ctx context.Context, next uint64) error {
+func (r *restorer) importUnversionedModel(ctx context.Context, next uint64) error {
 	if r.originCluster == r.Cluster {
 		return nil
 	}

@@ -77,7 +77,7 @@ func TestFailedReplay(t *testing.T) {
 	s := openServer(t, newDir(t))
 	s.push("a", unreplayable, "b")
 
-	if newServer(t, s.crash()).Repeat(t.Context()) == nil {
+	if newServer(t, s.crash()).Replay(t.Context()) == nil {
 		t.Error("another process writes a checkpoint without the call")
 	}
 
@@ -132,7 +132,7 @@ func TestTake(t *testing.T) {
 				s.Model.Lock()
 				defer s.Model.Unlock()
 				s.notes.text = "other:"
-				*s.Shared = changes.Model{Name: 1, Clears: test.clears, Changes: changes.Set{s.runID: test.has}}
+				*s.Version = changes.ModelVersion{Name: 1, Epoch: test.clears, Changes: changes.VersionVector{s.incarnationID: test.has}}
 			})
 			succeed(t, errors.Join(err, s.Flush(t.Context())))
 

@@ -77,7 +77,7 @@ func (s rowServer) receive(from rowServer) {
 	diff := from.Engine.Mixables()[0].Diff(nil)
 	_, err := s.restorer.mixing.Put(diff, false)
 	succeed(s.t, err)
-	s.Mixed(diff, false, changes.Model{})
+	s.Mixed(diff, false, changes.ModelVersion{})
 	succeed(s.t, s.Commit())
 }
 
@@ -183,7 +183,7 @@ func TestTakeUsesTheRingOfEachChange(t *testing.T) {
 	want := s.content()
 
 	*ring = *ringOf("bc")
-	repeated, err := s.Take(t.Context(), func() { s.Shared.Changes = shared })
+	repeated, err := s.Take(t.Context(), func() { s.Version.Changes = shared })
 	succeed(t, err)
 	if repeated != 20 || !bytes.Equal(s.content(), want) {
 		t.Errorf("the replay of %d calls has changed the rows", repeated)

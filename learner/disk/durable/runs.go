@@ -12,38 +12,38 @@ import (
 // The journal's records are kept for as long as another server's model may lack their changes. This server may have to
 // adopt that model, and then replays these changes into it.
 
-// processRun is one lifetime of the server's process. Its records have the numbers from first up to, but not including,
+// incarnationSpan is one lifetime of the server's process. Its records have the numbers from first up to, but not including,
 // next.
-type processRun struct{ id, first, next uint64 }
+type incarnationSpan struct{ id, first, next uint64 }
 
-// recordCount returns the number of the run's records. A changes.Set numbers the records of each run from 1, so this is
+// recordCount returns the number of the run's records. A changes.VersionVector numbers the records of each run from 1, so this is
 // also the number of the run's last record in such a set.
-func (r processRun) recordCount() uint64 { return r.next - r.first }
+func (r incarnationSpan) recordCount() uint64 { return r.next - r.first }
 
-// readProcessRuns returns the runs of the server's process that have records in the journal in dir. next is the number
+// readIncarnations returns the runs of the server's process that have records in the journal in dir. next is the number
 // that follows the journal's last record.
-func readProcessRuns(dir string, next uint64) ([]processRun, error) {
+func readIncarnations(dir string, next uint64) ([]incarnationSpan, error) {
 	v, err := journal.Look(dir)
 	if err != nil {
 		return nil, err
 	}
 	defer v.Close()
-	list, err := v.Runs()
-	var runs []processRun
+	list, err := v.Incarnations()
+	var incarnations []incarnationSpan
 	for i, r := range list {
 		end := next
 		if i+1 < len(list) {
 			end = list[i+1].First
 		}
-		runs = append(runs, processRun{r.ID, r.First, end})
+		incarnations = append(incarnations, incarnationSpan{r.ID, r.First, end})
 	}
-	return runs, err
+	return incarnations, err
 }
 
 // firstMissingRecord returns the number of the first journal record of runs that the given set of changes lacks. ok is
 // false if it lacks none.
-func firstMissingRecord(runs []processRun, has changes.Set) (first uint64, ok bool) {
-	for _, r := range runs {
+func firstMissingRecord(incarnations []incarnationSpan, has changes.VersionVector) (first uint64, ok bool) {
+	for _, r := range incarnations {
 		if n := has[r.id]; n < r.recordCount() {
 			return r.first + n, true
 		}
@@ -52,9 +52,9 @@ func firstMissingRecord(runs []processRun, has changes.Set) (first uint64, ok bo
 }
 
 // changesOf returns the set of all changes that the server has made in the given runs of its process.
-func changesOf(runs []processRun) changes.Set {
-	set := make(changes.Set, len(runs))
-	for _, r := range runs {
+func changesOf(incarnations []incarnationSpan) changes.VersionVector {
+	set := make(changes.VersionVector, len(incarnations))
+	for _, r := range incarnations {
 		if n := r.recordCount(); n > 0 {
 			set[r.id] = n
 		}
@@ -62,21 +62,21 @@ func changesOf(runs []processRun) changes.Set {
 	return set
 }
 
-// runsUpToRecord returns the earlier runs of the server's process, followed by the present run, which it treats as
+// incarnationsUpToRecord returns the earlier runs of the server's process, followed by the present run, which it treats as
 // ending before record number next.
-func (r *journalRecorder) runsUpToRecord(next uint64) []processRun {
-	return append(slices.Clip(r.earlierRuns), processRun{r.journal.Run(), r.runStart, next})
+func (r *journalRecorder) incarnationsUpToRecord(next uint64) []incarnationSpan {
+	return append(slices.Clip(r.earlierIncarnations), incarnationSpan{r.journal.Incarnation(), r.incarnationStart, next})
 }
 
 // Own returns the changes that this server has made or borrowed. The caller must hold the model's lock.
-func (r *journalRecorder) Own() changes.Set {
-	return changesOf(r.runsUpToRecord(r.journal.Stats().Next)).Union(r.Borrowed())
+func (r *journalRecorder) Own() changes.VersionVector {
+	return changesOf(r.incarnationsUpToRecord(r.journal.Stats().Next)).Union(r.Borrowed())
 }
 
 // Updates returns the changes that this server has made, up to its last call that changed the model. Unlike Own, it may
 // leave out later records, which only describe MIX. The caller must hold the model's lock.
-func (r *journalRecorder) Updates() changes.Set {
-	return changesOf(r.runsUpToRecord(max(r.afterLastUpdate.Load(), r.runStart)))
+func (r *journalRecorder) Updates() changes.VersionVector {
+	return changesOf(r.incarnationsUpToRecord(max(r.afterLastUpdate.Load(), r.incarnationStart)))
 }
 
 // firstRecordToKeep returns the number of the first record that must stay in the journal.
@@ -84,8 +84,8 @@ func (r *journalRecorder) Updates() changes.Set {
 // The result is never greater than the argument from, the first record that the oldest checkpoint needs. An earlier
 // record must stay if no MIX has shared it yet, or if a model that this server may adopt could lack it. kept is the set
 // of changes received through MIX that all checkpoints contain.
-func (r *journalRecorder) firstRecordToKeep(from uint64, kept changes.Set) (uint64, error) {
-	if r.Floor == nil {
+func (r *journalRecorder) firstRecordToKeep(from uint64, kept changes.VersionVector) (uint64, error) {
+	if r.LowWaterMark == nil {
 		return from, nil
 	}
 	// While the store is being opened, it does not know yet which records belong to which run of the process. It cannot
@@ -93,23 +93,23 @@ func (r *journalRecorder) firstRecordToKeep(from uint64, kept changes.Set) (uint
 	if r.journal == nil {
 		return 0, nil
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), floorTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), lowWaterMarkTimeout)
 	defer cancel()
-	floor, err := r.Floor(ctx)
+	mark, err := r.LowWaterMark(ctx)
 	if err != nil {
 		return 0, err
 	}
 	r.Model.RLock()
 	defer r.Model.RUnlock()
-	if floor.Clears != r.Shared.Clears {
+	if mark.Epoch != r.Version.Epoch {
 		return min(from, r.epochStart), nil
 	}
-	has := floor.Changes.Intersection(r.Shared.Changes).Intersection(kept)
-	if first, ok := firstMissingRecord(r.runsUpToRecord(r.journal.Stats().Next), has); ok {
+	has := mark.Changes.Intersection(r.Version.Changes).Intersection(kept)
+	if first, ok := firstMissingRecord(r.incarnationsUpToRecord(r.journal.Stats().Next), has); ok {
 		return min(from, max(first, r.epochStart)), nil
 	}
 	return from, nil
 }
 
-// floorTimeout is how long a checkpoint waits for Options.Floor to say which journal records may be deleted.
-const floorTimeout = 10 * time.Second
+// lowWaterMarkTimeout is how long a checkpoint waits for Options.Floor to say which journal records may be deleted.
+const lowWaterMarkTimeout = 10 * time.Second

@@ -109,7 +109,7 @@ func TestPanicInACheckpoint(t *testing.T) {
 	s.push("b")
 	expectModel(t, s.crash(), "ab")
 
-	if newServer(t, s.crash(), panics).Repeat(t.Context()) == nil {
+	if newServer(t, s.crash(), panics).Replay(t.Context()) == nil {
 		t.Error("another process reports a checkpoint")
 	}
 	if s.load("loaded") == nil {
@@ -129,7 +129,7 @@ func TestNoMemoryForACheckpoint(t *testing.T) {
 	s.pretend(func(c *checkpointInfo) { c.size = 2 * limit })
 
 	expectError(t, "CheckMemory", s.CheckMemory(), errNoMemoryForCopy)
-	succeed(t, s.takeOther(changes.Model{}))
+	succeed(t, s.takeOther(changes.ModelVersion{}))
 	expectError(t, "Flush", s.Flush(t.Context()), errNoMemoryForCopy)
 
 	s.shutDown()
@@ -156,9 +156,9 @@ func TestKept(t *testing.T) {
 	s := openServer(t, newDir(t), inCluster)
 	for _, step := range []struct {
 		mixed uint64
-		want  changes.Set
-	}{{1, changes.Set{}}, {2, changes.Set{7: 1}}, {3, changes.Set{7: 2}}} {
-		s.locked(func() { s.Shared.Changes = changes.Set{7: step.mixed} })
+		want  changes.VersionVector
+	}{{1, changes.VersionVector{}}, {2, changes.VersionVector{7: 1}}, {3, changes.VersionVector{7: 2}}} {
+		s.locked(func() { s.Version.Changes = changes.VersionVector{7: step.mixed} })
 		s.snapshot()
 
 		if got := s.Kept(); !maps.Equal(got, step.want) {
@@ -187,7 +187,7 @@ func TestCheckpointAfterARest(t *testing.T) {
 // The checkpoint of a model that was taken never overwrites the last one, even if the journal has no record in between.
 func TestTakeKeepsTheLastCheckpoint(t *testing.T) {
 	s := openServer(t, newDir(t), inCluster)
-	succeed(t, s.takeOther(changes.Model{}))
+	succeed(t, s.takeOther(changes.ModelVersion{}))
 	succeed(t, s.Flush(t.Context()))
 
 	s.expectCheckpoints("after Take", 2, 1)

@@ -78,14 +78,14 @@ func (c *checkpointer) useFileAsCheckpoint(path string) error {
 	stats := c.rec.journal.Stats()
 	x := checkpointInfo{nextRecord: stats.Next + 1, journalBytes: stats.Bytes, unreplayableChanges: c.rec.startNextCheckpointInterval(), at: c.Now()}
 	c.Model.RLock()
-	o := Origin{c.Cluster, c.Foreign, *c.Shared, c.rec.epochStart}
+	o := Origin{c.Cluster, c.CompatibilityMode, *c.Version, c.rec.epochStart}
 	state := engine.AppendState(o.appendEncoded(nil), c.Engine)
 	c.Model.RUnlock()
 	if err := checkpoint.Adopt(c.Dir, x.nextRecord, path, state); err != nil {
 		return err
 	}
 	x.size = info.Size() + int64(len(state))
-	x.mixedChanges = o.Shared.Changes
+	x.mixedChanges = o.Version.Changes
 	c.setLastCheckpointAndPrune(x)
 	return c.rec.journal.Skip()
 }

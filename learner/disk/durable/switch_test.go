@@ -183,7 +183,7 @@ func TestSwitchWithoutAnAside(t *testing.T) {
 func TestBriefAsides(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := openServer(t, newDir(t))
-		s.locked(func() { s.Shared.Name = 1 })
+		s.locked(func() { s.Version.Name = 1 })
 
 		for _, keep := range []replica.Retention{replica.Previous, replica.Brief, replica.Brief} {
 			time.Sleep(time.Second) // for another name
@@ -204,7 +204,7 @@ func TestAsidesFromTheFutureDisplaceNoLaterOne(t *testing.T) {
 		s := openServer(t, newDir(t), func(o *Options) {
 			o.Now = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
 		})
-		s.locked(func() { s.Shared.Name = 1 })
+		s.locked(func() { s.Version.Name = 1 })
 
 		var dirs []string
 		for _, offset := range []time.Duration{time.Hour, time.Hour, 0, 0} {

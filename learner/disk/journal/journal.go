@@ -81,13 +81,13 @@ func segments(dir string) ([]segment, error) {
 }
 
 // header is the beginning of a segment.
-type header struct{ first, run, begin, synced, boot uint64 }
+type header struct{ first, incarnation, begin, synced, boot uint64 }
 
 func (h header) append(b []byte) []byte {
 	start := len(b)
 	b = append(b, magic...)
 	b = binary.LittleEndian.AppendUint64(b, h.first)
-	b = binary.LittleEndian.AppendUint64(b, h.run)
+	b = binary.LittleEndian.AppendUint64(b, h.incarnation)
 	b = binary.LittleEndian.AppendUint64(b, h.begin)
 	b = binary.LittleEndian.AppendUint64(b, h.synced)
 	b = binary.LittleEndian.AppendUint64(b, h.boot)

@@ -323,7 +323,7 @@ func TestUnreadableSegment(t *testing.T) {
 	succeed(t, os.MkdirAll(filepath.Join(segmentAt(dir, 1).path, "entry"), 0o700))
 
 	_, _, read := contents(t, dir, 1)
-	_, listed := look(t, dir).Runs()
+	_, listed := look(t, dir).Incarnations()
 	if !errors.Is(read, syscall.EISDIR) || !errors.Is(listed, syscall.EISDIR) {
 		t.Errorf("Read returns %v, and Runs returns %v", read, listed)
 	}
@@ -337,8 +337,8 @@ func TestUnreadableSegment(t *testing.T) {
 
 // The run that has written the last segment is listed, too.
 func TestLastRun(t *testing.T) {
-	if runs, err := look(t, threeRuns(t)).Runs(); err != nil || len(runs) != 3 {
-		t.Errorf("the runs are %v: %v", runs, err)
+	if incarnations, err := look(t, threeRuns(t)).Incarnations(); err != nil || len(incarnations) != 3 {
+		t.Errorf("the runs are %v: %v", incarnations, err)
 	}
 }
 

@@ -130,14 +130,14 @@ func TestRuns(t *testing.T) {
 	write(t, dir, 3, "c")
 	succeed(t, os.WriteFile(segmentAt(dir, 4).path, nil, 0o600))
 
-	runs, err := look(t, dir).Runs()
+	incarnations, err := look(t, dir).Incarnations()
 	succeed(t, err)
-	if len(runs) != 2 || runs[0] != (Run{l.Run(), 1}) || runs[1].First != 3 {
-		t.Errorf("the runs are %v", runs)
+	if len(incarnations) != 2 || incarnations[0] != (Incarnation{l.Incarnation(), 1}) || incarnations[1].First != 3 {
+		t.Errorf("the runs are %v", incarnations)
 	}
 
 	succeed(t, os.Truncate(segmentAt(dir, 3).path, 0))
-	if runs, err := look(t, dir).Runs(); !errors.As(err, new(*DamagedError)) {
-		t.Errorf("without a header in the middle: %v, %v", runs, err)
+	if incarnations, err := look(t, dir).Incarnations(); !errors.As(err, new(*DamagedError)) {
+		t.Errorf("without a header in the middle: %v, %v", incarnations, err)
 	}
 }

@@ -103,13 +103,13 @@ func (v *View) Read(from uint64, do func(number uint64, content []byte, p Progre
 	return end, nil
 }
 
-// Run is the part of a journal that one process has written. First is the number of its first
+// Incarnation is the part of a journal that one process has written. First is the number of its first
 // record, which may have been deleted.
-type Run struct{ ID, First uint64 }
+type Incarnation struct{ ID, First uint64 }
 
-// Runs returns the runs in order.
-func (v *View) Runs() ([]Run, error) {
-	var runs []Run
+// Incarnations returns the runs in order.
+func (v *View) Incarnations() ([]Incarnation, error) {
+	var incarnations []Incarnation
 	for i, s := range v.segments {
 		var b [headerSize]byte
 		n, err := s.file.ReadAt(b[:], 0)
@@ -123,11 +123,11 @@ func (v *View) Runs() ([]Run, error) {
 		if err != nil {
 			return nil, &DamagedError{s.path, 0, s.first, err.Error()}
 		}
-		if len(runs) == 0 || runs[len(runs)-1].ID != h.run {
-			runs = append(runs, Run{h.run, h.begin})
+		if len(incarnations) == 0 || incarnations[len(incarnations)-1].ID != h.incarnation {
+			incarnations = append(incarnations, Incarnation{h.incarnation, h.begin})
 		}
 	}
-	return runs, nil
+	return incarnations, nil
 }
 
 // First returns the number of the first record that has not been deleted.

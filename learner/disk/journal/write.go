@@ -38,10 +38,10 @@ const (
 
 // Log is a journal that is being written. Its methods may be called concurrently.
 type Log struct {
-	dir       string
-	sync      Sync
-	run, boot uint64 // see header
-	start     uint64 // number of the first record of the run
+	dir               string
+	sync              Sync
+	incarnation, boot uint64 // see header
+	start             uint64 // number of the first record of the run
 
 	mu     sync.Mutex // guards what follows
 	buffer []byte     // records that have not been written
@@ -74,7 +74,7 @@ func Open(dir string, next uint64, s Sync) (*Log, error) {
 	var run [8]byte
 	rand.Read(run[:]) //nolint:errcheck // it never fails
 	l := &Log{
-		dir: dir, sync: s, run: binary.LittleEndian.Uint64(run[:]), boot: currentBoot(), start: next, next: next, ending: next,
+		dir: dir, sync: s, incarnation: binary.LittleEndian.Uint64(run[:]), boot: currentBoot(), start: next, next: next, ending: next,
 		failed: make(chan struct{}, 1), stop: make(chan struct{}), stopped: make(chan struct{}),
 	}
 	l.appended.Store(next)
@@ -101,7 +101,7 @@ func (l *Log) begin(first uint64) error {
 	if err != nil {
 		return err
 	}
-	if _, err = f.Write(header{first, l.run, l.start, headerSize, l.boot}.append(nil)); err == nil {
+	if _, err = f.Write(header{first, l.incarnation, l.start, headerSize, l.boot}.append(nil)); err == nil {
 		err = errors.Join(files.Sync(f), files.SyncDir(l.dir))
 	}
 	if err != nil {
@@ -111,8 +111,8 @@ func (l *Log) begin(first uint64) error {
 	return nil
 }
 
-// Run returns the random number that identifies what this process writes; see View.Runs.
-func (l *Log) Run() uint64 { return l.run }
+// Incarnation returns the random number that identifies what this process writes; see View.Incarnations.
+func (l *Log) Incarnation() uint64 { return l.incarnation }
 
 // Append adds a record, which consists of several parts, and returns its number. It only copies
 // them to memory: the record is safe after the next Commit.
@@ -236,7 +236,7 @@ func (l *Log) tryWrite() error {
 }
 
 // header returns the header of the file after a sync.
-func (l *Log) header() header { return header{l.first, l.run, l.start, uint64(l.size), l.boot} }
+func (l *Log) header() header { return header{l.first, l.incarnation, l.start, uint64(l.size), l.boot} }
 
 // syncFile syncs a file, and then writes its new header. After an error, the system may have
 // dropped what it could not write, and the next attempt would succeed without it.

@@ -81,7 +81,7 @@ func (t *Tracker) Committed(run, n uint64) {
 }
 
 // Acknowledged returns a server's updates without those whose callers still wait for the disk.
-func (t *Tracker) Acknowledged(updates changes.Set) changes.Set {
+func (t *Tracker) Acknowledged(updates changes.VersionVector) changes.VersionVector {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 

@@ -1,4 +1,4 @@
-// Package bounded is the contract between a node and an engine that stays within the memory limit by itself.
+// Package bounded is the contract between a server and an engine that stays within the memory limit by itself.
 package bounded
 
 import "errors"
@@ -10,6 +10,6 @@ type Engine interface {
 	Bound(bytes uint64) (overflow func() error)
 }
 
-// ErrUnbounded is the overflow of a model that drops nothing, although its configuration allows that. The node then
+// ErrUnbounded is the overflow of a model that drops nothing, although its configuration allows that. The server then
 // enforces the limit, as it does for other engines.
 var ErrUnbounded = errors.New("the model does not bound itself")

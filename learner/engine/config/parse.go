@@ -358,7 +358,7 @@ func (p *parser) escape(s []byte) ([]byte, error) {
 }
 
 // unit reads the four digits of \uXXXX. Each unit is encoded separately as
-// UTF-8, even halves of surrogate pairs, as in the original, because nodes of
+// UTF-8, even halves of surrogate pairs, as in the original, because servers of
 // both implementations compare the resulting names and values.
 func (p *parser) unit(s []byte) ([]byte, error) {
 	var n rune

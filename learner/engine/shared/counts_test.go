@@ -97,7 +97,7 @@ func TestCountsMix(t *testing.T) {
 	}
 }
 
-// A mix without what this node sent leaves its counts unmixed.
+// A mix without what this server sent leaves its counts unmixed.
 func TestCountsThatDidNotArrive(t *testing.T) {
 	c := NewCounts()
 	c.Add([]byte("a"))

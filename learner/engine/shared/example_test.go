@@ -8,7 +8,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// Two nodes count visits and share them by a MIX.
+// Two servers count visits and share them by a MIX.
 func ExampleTable() {
 	visits := shared.Kind[uint64]{
 		Merge:  func(earlier, later uint64) uint64 { return earlier + later },

@@ -22,7 +22,7 @@ func (t *Table[V]) Requeue() { t.waiting = false }
 func (t *Table[V]) Version() uint64 { return t.version }
 
 // Put implements engine.Mixable. If an ID that was sent is missing from the
-// result, the result does not contain this node's diff, which then stays for
+// result, the result does not contain this server's diff, which then stays for
 // the next MIX.
 func (t *Table[V]) Put(r *mpack.Reader) (ok bool, err error) {
 	d := mpack.Decode(r)

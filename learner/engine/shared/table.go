@@ -1,8 +1,8 @@
-// Package shared stores values by ID that nodes share through MIX, such as
+// Package shared stores values by ID that servers share through MIX, such as
 // counts.
 //
-// A value has up to three parts. The common part is what all nodes have: the
-// results of past MIXes. The sent part is what this node has contributed to a
+// A value has up to three parts. The common part is what all servers have: the
+// results of past MIXes. The sent part is what this server has contributed to a
 // MIX whose result it has not received yet. The own part is what has changed
 // here since. Sent and own parts together are the diff, which the next MIX gets.
 package shared
@@ -20,7 +20,7 @@ type Kind[V any] struct {
 	// Merge applies a later part of a value to an earlier one. It returns a new
 	// value and leaves its arguments as they are.
 	Merge func(earlier, later V) V
-	// Fold merges what two nodes have sent, in the order of the nodes; nil for
+	// Fold merges what two servers have sent, in the order of the servers; nil for
 	// Merge.
 	Fold func(first, next V) V
 
@@ -107,7 +107,7 @@ func (t *Table[V]) Row(id []byte) int {
 	return i
 }
 
-// Remove removes a row from this node.
+// Remove removes a row from this server.
 func (t *Table[V]) Remove(i int) {
 	delete(t.numbers, t.rows[i].id)
 	t.rows[i] = row[V]{listed: t.rows[i].listed}
@@ -115,7 +115,7 @@ func (t *Table[V]) Remove(i int) {
 	t.sorted.Store(nil)
 }
 
-// Clear removes all rows from this node.
+// Clear removes all rows from this server.
 func (t *Table[V]) Clear() { t.Replace(New(t.kind)) }
 
 // Replace takes over the rows of another table, which must not be used anymore.
@@ -162,7 +162,7 @@ func (t *Table[V]) from(part, i int) (v V, ok bool) {
 // Parts returns the parts of a row's value, for reading.
 func (t *Table[V]) Parts(i int) *Parts[V] { return &t.rows[i].parts }
 
-// All yields the parts of all values, for changes that every node makes
+// All yields the parts of all values, for changes that every server makes
 // independently.
 func (t *Table[V]) All(yield func(*Parts[V]) bool) {
 	for i := range t.rows {

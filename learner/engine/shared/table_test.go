@@ -153,7 +153,7 @@ func textsIn(b []byte) map[string]string {
 	return m
 }
 
-// Nodes have the same values after a MIX, whichever of them is first.
+// Servers have the same values after a MIX, whichever of them is first.
 func TestMixCommutes(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		var nodes []*Counts

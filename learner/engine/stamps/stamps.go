@@ -75,7 +75,7 @@ func (cor *Corrector) Note(c *engine.Call, stamp uint64, now time.Time) {
 		return
 	}
 	cor.latest.Store(stamp)
-	if c.Repeated() {
+	if c.Replaying() {
 		return
 	}
 
@@ -177,7 +177,7 @@ func (cor *Corrector) Correct(c *engine.Call) time.Duration {
 
 // Replay repeats the correction that c has recorded, if it is such a replay. It locks the model. cor may be nil.
 func (cor *Corrector) Replay(c *engine.Call) {
-	if cor == nil || !c.Repeated() {
+	if cor == nil || !c.Replaying() {
 		return
 	}
 	recorded, err := c.Bytes(nil)

@@ -80,7 +80,7 @@ func (s *server) wantCorrected(t *testing.T, want ...float64) {
 	s.list, c = before, newCall()
 	time.Sleep(48 * time.Hour)
 	s.restart()
-	c.Repeat(s.journal[0])
+	c.Replay(s.journal[0])
 	s.Replay(c)
 	if !slices.Equal(s.list, live) {
 		t.Errorf("the replay gives %v, want %v", s.list, live)

@@ -33,7 +33,7 @@ type Batch interface {
 type key struct{}
 
 // With returns the context for a call of train that learns a batch in its order, instead of its argument.
-// The node admits and counts that call like any other. The examples are left out of the model's evaluation,
+// The server admits and counts that call like any other. The examples are left out of the model's evaluation,
 // because the caller gets all answers.
 func With(ctx context.Context, b Batch) context.Context { return context.WithValue(ctx, key{}, b) }
 

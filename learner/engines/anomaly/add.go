@@ -9,8 +9,8 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// homes is the number of servers that store a new row.
-const homes = 2
+// owners is the number of servers that store a new row.
+const owners = 2
 
 // add stores a datum under a new id and returns [id, score]. In a cluster, the
 // row is stored on the servers to which the ring assigns the id, and the score
@@ -35,10 +35,10 @@ func (a *Anomaly) add(c *engine.Call) error {
 		return err
 	}
 	var score float64
-	if a.peers == nil || c.Repeated() {
+	if a.peers == nil || c.Replaying() {
 		score, err = a.addHere(c, s)
 	} else {
-		score, err = a.addAtHomes(c, s, encoded)
+		score, err = a.addAtOwners(c, s, encoded)
 	}
 	if err != nil {
 		return err
@@ -96,10 +96,10 @@ func (a *Anomaly) addHere(c *engine.Call, s *call) (float64, error) {
 	return score, err
 }
 
-// addAtHomes adds the datum on the servers of its id. encoded is at the start
+// addAtOwners adds the datum on the servers of its id. encoded is at the start
 // of the encoded datum.
-func (a *Anomaly) addAtHomes(c *engine.Call, s *call, encoded mpack.Reader) (score float64, err error) {
-	owners, err := a.peers.Owners(c.Context, s.id, homes)
+func (a *Anomaly) addAtOwners(c *engine.Call, s *call, encoded mpack.Reader) (score float64, err error) {
+	owners, err := a.peers.Owners(c.Context, s.id, owners)
 	if err != nil {
 		return 0, err
 	}

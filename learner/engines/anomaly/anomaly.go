@@ -30,19 +30,19 @@ const lofThreshold, tailsThreshold = 2, 3
 // Anomaly is the engine of the anomaly service.
 type Anomaly struct {
 	*vectors.Engine[method]
-	peers engine.Peers // nil if standalone
-	log   *slog.Logger
-	homes *similar.Homes // nil if the method stores no original features
+	peers  engine.Peers // nil if standalone
+	log    *slog.Logger
+	owners *similar.OwnedRows // nil if the method stores no original features
 
 	latest *outliers.List
 	nextID atomic.Uint64 // for the next row, if standalone
 	calls  sync.Pool     // of *call, for add
 }
 
-// withHomes is the engine of a cluster whose method stores original features.
-type withHomes struct {
+// withOwners is the engine of a cluster whose method stores original features.
+type withOwners struct {
 	*Anomaly
-	*similar.Homes
+	*similar.OwnedRows
 }
 
 // method is a method of scoring rows.
@@ -53,7 +53,7 @@ type method interface {
 	prepare(x *sample)
 
 	// begin is called before a call changes the row with an id, or adds several if that is nil. It
-	// returns false if the call repeats a change that another node has replaced since.
+	// returns false if the call repeats a change that another server has replaced since.
 	begin(c *engine.Call, id []byte) bool
 
 	// update merges a vector into a row, overwrite replaces the row with it,
@@ -117,18 +117,18 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 	if err != nil {
 		return nil, err
 	}
-	e.Converter.Weights().CountOccurrences(env.Foreign)
+	e.Converter.Weights().CountOccurrences(env.CompatibilityMode)
 	a := &Anomaly{Engine: e, peers: env.Peers, log: env.Log, latest: outliers.New(lofThreshold, env.Now)}
 	if l, ok := e.Model.(*fullLOF); ok && env.Peers != nil {
-		a.homes = similar.NewHomes(l.index, l.restore, l.discard)
-		return withHomes{a, a.homes}, nil
+		a.owners = similar.NewOwnedRows(l.index, l.restore, l.discard)
+		return withOwners{a, a.owners}, nil
 	}
 	return a, nil
 }
 
 // Handlers implements engine.Engine.
 func (a *Anomaly) Handlers() map[string]engine.Handler {
-	return a.homes.AddHandlers(map[string]engine.Handler{
+	return a.owners.AddHandlers(map[string]engine.Handler{
 		"add":           a.add,
 		"add_bulk":      a.addBulk,
 		"update":        engine.Handle(a.store(method.update), readID, a.readUpdate),

@@ -14,21 +14,21 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 )
 
-// cluster has n nodes. The servers of an id are determined by its number and
+// cluster has n servers. The servers of an id are determined by its number and
 // the next one.
 func cluster(t testing.TB, cfg string, n int) (*goldentest.Cluster, []client) {
 	t.Helper()
 	c := goldentest.NewCluster(t, New, "anomaly", cfg, n)
-	c.Homes = func(key string) []int {
+	c.RingOrder = func(key string) []int {
 		var first int
 		if _, err := fmt.Sscan(key, &first); err != nil {
 			t.Errorf("the ring was searched for %q", key)
 		}
-		var homes []int
+		var owners []int
 		for i := range n {
-			homes = append(homes, (first+i)%n)
+			owners = append(owners, (first+i)%n)
 		}
-		return homes
+		return owners
 	}
 	var clients []client
 	for i := range n {
@@ -37,7 +37,7 @@ func cluster(t testing.TB, cfg string, n int) (*goldentest.Cluster, []client) {
 	return c, clients
 }
 
-// where returns the nodes that have a row.
+// where returns the servers that have a row.
 func where(clients []client, id string) (nodes []int) {
 	for i, c := range clients {
 		if slices.Contains(c.ids(), id) {
@@ -55,10 +55,10 @@ func TestAddGoesHome(t *testing.T) {
 			if id, _ := nodes[i%2].add(float64(i + 1)); id != want {
 				t.Fatalf("%s: id %s, want %s", name, id, want)
 			}
-			homes := []int{(i + 1) % 3, (i + 2) % 3}
-			slices.Sort(homes)
-			if got := where(nodes, want); !slices.Equal(got, homes) {
-				t.Errorf("%s: row %s is on %v, want %v", name, want, got, homes)
+			owners := []int{(i + 1) % 3, (i + 2) % 3}
+			slices.Sort(owners)
+			if got := where(nodes, want); !slices.Equal(got, owners) {
+				t.Errorf("%s: row %s is on %v, want %v", name, want, got, owners)
 			}
 		}
 	}
@@ -97,7 +97,7 @@ func TestAddFails(t *testing.T) {
 				return nil
 			}
 			nodes[0].add(1) // on 1 and 2
-			// The first home fails: so does the call, and no other one is
+			// The first owner fails: so does the call, and no other one is
 			// called.
 			failing = 2
 			nodes[0].fails("failed to add ID 2 (request timed out): 127.0.0.3:9199", "add", x(2))
@@ -151,7 +151,7 @@ func TestAddWithoutRoom(t *testing.T) {
 
 func TestNoOwners(t *testing.T) {
 	c, nodes := cluster(t, lightConfig(2, 3, ""), 2)
-	c.Homes = func(string) []int { return nil }
+	c.RingOrder = func(string) []int { return nil }
 	nodes[0].fails("no server found in cht: test", "add", x(1))
 }
 
@@ -214,8 +214,8 @@ func TestNoID(t *testing.T) {
 	}
 }
 
-// A row that is removed on its homes is removed everywhere after MIX, even if
-// another node still shares it.
+// A row that is removed on its owners is removed everywhere after MIX, even if
+// another server still shares it.
 func TestRemovedForAll(t *testing.T) {
 	for _, nested := range []string{
 		`"method":"euclid","parameter":{}`,
@@ -244,8 +244,8 @@ func TestRemovedForAll(t *testing.T) {
 	}
 }
 
-// With an unlearner, nodes never have more rows than the limit, each with its
-// statistics, even after MIX. What lof evicts on one node is removed on all.
+// With an unlearner, servers never have more rows than the limit, each with its
+// statistics, even after MIX. What lof evicts on one server is removed on all.
 func TestUnlearningByMIX(t *testing.T) {
 	for name, cfg := range methods {
 		c, nodes := cluster(t, cfg(2, 3, `,"unlearner":"lru","unlearner_parameter":{"max_size":4}`), 3)

@@ -98,7 +98,7 @@ func (l *fullLOF) update(id []byte, x *sample) (float64, error) {
 	return l.judge(lof.Others(l.around, l.stats.Find(id)))
 }
 
-// restore merges another node's copy into a row.
+// restore merges another server's copy into a row.
 func (l *fullLOF) restore(id []byte, v *fv.Vector) error {
 	if l.unlearner != nil && !l.unlearner.CanTouch(id) {
 		return unlearner.Full("row", id)

@@ -34,7 +34,7 @@ func (n nested) Requeue() {
 }
 
 // Put implements engine.Mixable. It removes rows without statistics, because
-// other rows could not be compared with them. Such rows result if one node
+// other rows could not be compared with them. Such rows result if one server
 // removes a row while another one still shares it.
 func (n nested) Put(r *mpack.Reader) (ok bool, err error) {
 	ok, err = n.Mixable.Put(r)
@@ -52,7 +52,7 @@ func (l *fullLOF) removeTaken() {
 }
 
 // nestedPusher is nested for rows that push mixers can exchange, too. As these
-// do not exchange statistics, each node computes them itself.
+// do not exchange statistics, each server computes them itself.
 type nestedPusher struct {
 	nested
 	engine.Pusher

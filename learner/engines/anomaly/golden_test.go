@@ -37,9 +37,9 @@ func recordedPorts(name string) []int {
 	return []int{29771, 29772}
 }
 
-// recordedHomes are the homes of a row in a recorded mix: those that the ring
+// recordedOwners are the owners of a row in a recorded mix: those that the ring
 // names, on which a server may come twice in a row.
-func recordedHomes(name, key string) (homes []int) {
+func recordedOwners(name, key string) (owners []int) {
 	type point struct {
 		hash string
 		node int
@@ -59,11 +59,11 @@ func recordedHomes(name, key string) (homes []int) {
 	slices.SortFunc(ring, func(a, b point) int { return cmp.Compare(a.hash, b.hash) })
 	first, _ := slices.BinarySearchFunc(ring, hash(key), func(p point, h string) int { return cmp.Compare(p.hash, h) })
 	for i := range 2 {
-		if node := ring[(first+i)%len(ring)].node; !slices.Contains(homes, node) {
-			homes = append(homes, node)
+		if node := ring[(first+i)%len(ring)].node; !slices.Contains(owners, node) {
+			owners = append(owners, node)
 		}
 	}
-	return homes
+	return owners
 }
 
 // prepare makes comparable what depends on hash tables.
@@ -71,7 +71,7 @@ func prepare(v goldentest.Value) goldentest.Value { return goldentest.ByName(wit
 
 // withoutVersions takes the versions out of rows in tables, as the statistics
 // of rows were renewed in the order of a hash table, and twice for rows whose
-// homes were the same server. It takes lists of numbers of rows out, too.
+// owners were the same server. It takes lists of numbers of rows out, too.
 func withoutVersions(v goldentest.Value) goldentest.Value {
 	switch v := v.(type) {
 	case goldentest.List:
@@ -104,7 +104,7 @@ func withoutVersions(v goldentest.Value) goldentest.Value {
 func suite() goldentest.Suite {
 	return goldentest.Suite{
 		Factory: New, Folder: golden, Engine: "anomaly",
-		Tolerance: tolerance, Homes: recordedHomes, Prepare: prepare, Joined: true,
+		Tolerance: tolerance, RingOrder: recordedOwners, Prepare: prepare, Joined: true,
 	}
 }
 
@@ -123,7 +123,7 @@ const doubled = "anomaly-lof"
 func TestGoldenLOFMix(t *testing.T) {
 	recorded := goldentest.ReadMix(t, golden+"/mix/"+doubled+".mix.json")
 	c := goldentest.NewCluster(t, New, "anomaly", string(recorded.Config), len(recorded.Nodes))
-	c.Homes = func(key string) []int { return recordedHomes(doubled, key) }
+	c.RingOrder = func(key string) []int { return recordedOwners(doubled, key) }
 	c.Mix()
 	c.Mix()
 	all := goldentest.InProcess(build(t, string(recorded.Config), false))

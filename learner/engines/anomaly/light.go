@@ -17,7 +17,7 @@ import (
 )
 
 // lightLOF is the method light_lof. It finds neighbors by signatures, and
-// stores rows and their statistics in tables that nodes share.
+// stores rows and their statistics in tables that servers share.
 type lightLOF struct {
 	settings
 	engine.Parts // [rows, statistics], preceded by the unlearner if there is one
@@ -25,7 +25,7 @@ type lightLOF struct {
 	rankings     *similar.Rankings
 	densities    *rowtable.Table // kdist and lrd of the rows, by id
 
-	mixing bool // rows of other nodes are being stored
+	mixing bool // rows of other servers are being stored
 
 	// Memory of methods that change rows. The sets contain numbers of rows in
 	// the index.
@@ -199,7 +199,7 @@ func (l *lightLOF) drop(id []byte) {
 }
 
 // evict deletes an evicted row and updates the statistics of its neighbors,
-// except while rows of other nodes are being stored, which include statistics.
+// except while rows of other servers are being stored, which include statistics.
 func (l *lightLOF) evict(id []byte) {
 	l.orphaned.reset()
 	if row, ok := l.index.Find(id); ok && !l.mixing {
@@ -213,7 +213,7 @@ func (l *lightLOF) evict(id []byte) {
 	l.refresh(&l.orphaned)
 }
 
-// admit reports whether to accept the statistics of a row of another node. The
+// admit reports whether to accept the statistics of a row of another server. The
 // row itself has been received before, and is removed if its statistics are
 // rejected.
 func (l *lightLOF) admit(id []byte) bool {

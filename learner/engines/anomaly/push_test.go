@@ -10,7 +10,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// push sends one node's parts of the model to another, as far as it lacks them.
+// push sends one server's parts of the model to another, as far as it lacks them.
 func push(t *testing.T, from, to engine.Engine) (parts int) {
 	t.Helper()
 	for i, m := range from.Mixables() {
@@ -45,7 +45,7 @@ func TestPush(t *testing.T) {
 		{"lof on all features", lofConfig(2, 3, ""), 0},
 	} {
 		c, nodes := cluster(t, w.cfg, 2)
-		c.Homes = func(key string) []int { return []int{int(key[0]) % 2} }
+		c.RingOrder = func(key string) []int { return []int{int(key[0]) % 2} }
 		for i := range 8 {
 			nodes[0].add(float64(i*i + 1))
 		}

@@ -16,7 +16,7 @@ var (
 	errRemoved = errors.New("specified row is recently removed")
 )
 
-// statistics stores the statistics of rows, which nodes share. It implements
+// statistics stores the statistics of rows, which servers share. It implements
 // lof.Statistics.
 type statistics struct {
 	*shared.Table[pair]
@@ -38,7 +38,7 @@ func (p pair) removed() bool { return p.kdist < 0 }
 // pairs defines how to merge and encode pairs, as [kdist, lrd].
 var pairs = shared.Kind[pair]{
 	Merge: func(_, later pair) pair { return later },
-	// Use the first node's statistics of a row, unless any node has removed it.
+	// Use the first server's statistics of a row, unless any server has removed it.
 	Fold: func(first, next pair) pair {
 		if next.removed() {
 			first.kdist = removedKDist

@@ -96,7 +96,7 @@ func TestStatisticsSince(t *testing.T) {
 	s.expect(t, "put at last", map[string]pair{"kept": {4, 4}, "changed": {2, 2}}, 2, 0)
 }
 
-// The first node's statistics of a row are used, unless any node has removed
+// The first server's statistics of a row are used, unless any server has removed
 // it.
 func TestStatisticsFold(t *testing.T) {
 	a, b, c := newStatistics(), newStatistics(), newStatistics()
@@ -161,11 +161,11 @@ func TestStatisticsModel(t *testing.T) {
 }
 
 // Whatever happens between Diff and Put, after the last change and a MIX all
-// nodes have the latest statistics of every row.
+// servers have the latest statistics of every row.
 func TestStatisticsConverge(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		nodes := []*statistics{newStatistics(), newStatistics()}
-		own := []map[string]pair{{}, {}} // by node, rows that only it writes
+		own := []map[string]pair{{}, {}} // by server, rows that only it writes
 		step := func(r *rapid.T) {
 			n := rapid.IntRange(0, 1).Draw(r, "node")
 			id := rapid.SampledFrom([]string{"a", "b", "c", "d"}).Draw(r, "id") + string(rune('0'+n))

@@ -69,7 +69,7 @@ func (t *tailsEngine) Handlers() map[string]engine.Handler {
 		}
 		return mpack.AppendFloat64(out, score), unlessReplayed(c.Call, err)
 	}, readID, t.readDatum)
-	var none *similar.Homes
+	var none *similar.OwnedRows
 	return none.AddHandlers(map[string]engine.Handler{
 		"add":       t.add,
 		"add_bulk":  t.addBulk,
@@ -103,7 +103,7 @@ func (t *tailsEngine) learn(c *engine.Call, s *tailsCall, since float64) (float6
 
 // unlessReplayed returns an error of Learn, except that for a datum without values in a replay: the model lacks nothing.
 func unlessReplayed(c *engine.Call, err error) error {
-	if c.Repeated() && errors.Is(err, columns.ErrUnknown) {
+	if c.Replaying() && errors.Is(err, columns.ErrUnknown) {
 		return nil
 	}
 	return err
@@ -170,7 +170,7 @@ func (t *tailsEngine) record(c *engine.Call, s *tailsCall, score float64) {
 // forward gives a datum its id in a cluster, and has the owner of its series learn it, unless there
 // is none or that is this server. encoded is at the start of the encoded datum.
 func (t *tailsEngine) forward(c *engine.Call, s *tailsCall, encoded mpack.Reader) (score float64, learned bool, err error) {
-	if s.id, err = t.newID(c); err != nil || c.Repeated() {
+	if s.id, err = t.newID(c); err != nil || c.Replaying() {
 		return 0, false, err
 	}
 	key, err := t.route(c, s)
@@ -186,7 +186,7 @@ func (t *tailsEngine) forward(c *engine.Call, s *tailsCall, encoded mpack.Reader
 // newID returns a new id. In a cluster, it is not part of the model, and not
 // needed to repeat a call.
 func (t *tailsEngine) newID(c *engine.Call) (uint64, error) {
-	if t.peers != nil && c.Repeated() {
+	if t.peers != nil && c.Replaying() {
 		return 0, nil
 	}
 	return t.ids.next(c.Context, t.peers)
@@ -241,7 +241,7 @@ func (t *tailsEngine) addBulk(c *engine.Call) error {
 		if err := t.readDatum(&c.Args, s); err != nil {
 			return err
 		}
-		if c.Repeated() { // the columns may have changed since the list was checked
+		if c.Replaying() { // the columns may have changed since the list was checked
 			continue
 		}
 		if err := t.Check(&s.datum, &s.scratch); err != nil {

@@ -97,7 +97,7 @@ func TestTailsCluster(t *testing.T) { inEditions(t, testTailsCluster) }
 
 func testTailsCluster(t *testing.T, cfg string) {
 	cluster, nodes := cluster(t, cfg, 3)
-	cluster.Homes = func(string) []int { return []int{1, 2, 0} }
+	cluster.RingOrder = func(string) []int { return []int{1, 2, 0} }
 	one := alone(t, cfg)
 	for i, value := range series(2000) {
 		_, want := one.add(value)
@@ -122,7 +122,7 @@ func TestTailsWithoutOwner(t *testing.T) { inEditions(t, testTailsWithoutOwner) 
 
 func testTailsWithoutOwner(t *testing.T, cfg string) {
 	cluster, nodes := cluster(t, cfg, 2)
-	cluster.Homes = func(string) []int { return []int{1, 0} }
+	cluster.RingOrder = func(string) []int { return []int{1, 0} }
 	failing, failed := false, 0
 	cluster.Fault = func(goldentest.PeerCall) error {
 		if failing {
@@ -153,7 +153,7 @@ func TestTailsTogether(t *testing.T) { inEditions(t, testTailsTogether) }
 func testTailsTogether(t *testing.T, cfg string) {
 	cluster, nodes := cluster(t, cfg, 2)
 	cluster.Alone = false
-	cluster.Homes = func(string) []int { return []int{1, 0} }
+	cluster.RingOrder = func(string) []int { return []int{1, 0} }
 	row := goldentest.List{goldentest.List{goldentest.List{"a", "b"}}, goldentest.List{goldentest.List{"x", 1.0}}, goldentest.List{}}
 	var all sync.WaitGroup
 	for _, n := range nodes {

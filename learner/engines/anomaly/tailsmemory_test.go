@@ -18,7 +18,7 @@ func TestTailsAtItsMemoryLimit(t *testing.T) {
 	const room, surplus, turns = 20, 2, 250
 	inEditions(t, func(t *testing.T, cfg string) {
 		cluster, nodes := cluster(t, cfg, 1)
-		cluster.Homes = func(string) []int { return []int{0} }
+		cluster.RingOrder = func(string) []int { return []int{0} }
 		e, n := cluster.Engines[0].(*tailsEngine), nodes[0]
 		var log strings.Builder
 		e.memory.log = slog.New(slog.NewTextHandler(&log, nil))
@@ -61,7 +61,7 @@ func TestTailsAtItsMemoryLimit(t *testing.T) {
 			t.Errorf("the log has: %s", &log)
 		}
 
-		again := cluster.Repeat(t, 0) // which has the default limit
+		again := cluster.Replay(t, 0) // which has the default limit
 		if !bytes.Equal(engine.AppendState(nil, e), engine.AppendState(nil, again)) {
 			t.Error("the replay has other series")
 		}

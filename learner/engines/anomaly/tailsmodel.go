@@ -41,7 +41,7 @@ type tailsModel interface {
 	route(c *engine.Call, s *tailsCall) ([]byte, error)
 }
 
-// newTailsModel returns the empty model of a node.
+// newTailsModel returns the empty model of a server.
 func newTailsModel(o fv.Options, node string) tailsModel {
 	if o.Edition == edition.First {
 		return firstTails{tails.New(node)}

@@ -110,7 +110,7 @@ func byChecksum(key string) []int {
 // receive their points, and its servers share the work.
 func TestTailsHostsInCluster(t *testing.T) {
 	cluster, nodes := cluster(t, secondTailsConfig, 3)
-	cluster.Homes = byChecksum
+	cluster.RingOrder = byChecksum
 	one, r := alone(t, secondTailsConfig), rand.New(rand.NewPCG(1, 2))
 	for i := range 3000 {
 		d := hostReport(i, r)
@@ -138,7 +138,7 @@ func TestTailsHostsInCluster(t *testing.T) {
 func TestTailsReplay(t *testing.T) {
 	inEditions(t, func(t *testing.T, cfg string) {
 		cluster, nodes := cluster(t, cfg, 3)
-		cluster.Homes = byChecksum
+		cluster.RingOrder = byChecksum
 		r := rand.New(rand.NewPCG(1, 2))
 		for i := range 900 {
 			n := nodes[r.IntN(3)]
@@ -157,7 +157,7 @@ func TestTailsReplay(t *testing.T) {
 				continue
 			}
 			for k, e := range cluster.Engines {
-				again := cluster.Repeat(t, k)
+				again := cluster.Replay(t, k)
 				goldentest.SamePrepared(t, "the model", e.Pack(nil), again.Pack(nil), goldentest.AsIs, 0, func(v goldentest.Value) goldentest.Value {
 					return v.(goldentest.List)[0] // without the next id, which clusters ignore
 				})

@@ -11,7 +11,7 @@ const thirdTailsConfig = `{"edition":3,"method":"tails"}`
 // Without any MIX, each server answers a query with the score that add gives next.
 func TestQueriesGoToTheOwner(t *testing.T) {
 	cluster, nodes := cluster(t, thirdTailsConfig, 3)
-	cluster.Homes = func(string) []int { return []int{1, 2, 0} }
+	cluster.RingOrder = func(string) []int { return []int{1, 2, 0} }
 	for i, value := range series(500) {
 		asked := nodes[i%3].score(value)
 		explained := nodes[(i+1)%3].must("explain", x(value)).(goldentest.List)[0]

@@ -94,7 +94,7 @@ func (a *adaptive) selectArm(c *engine.Call, s *scratch) error {
 	}
 	s.sums = valuesOf(s.sums[:0], m.arms.order, m.players.remembered(player, &s.workspace))
 	chosen := m.arms.list[m.arms.order[sampleBest(s.sums, m.random)]].name
-	// A replay, which may be on the model of another node, counts the arm that the client has got.
+	// A replay, which may be on the model of another server, counts the arm that the client has got.
 	name, err := c.Bytes(func() ([]byte, error) { return []byte(chosen), nil })
 	if err != nil {
 		return err
@@ -147,7 +147,7 @@ func (a *adaptive) getArms(out []byte) []byte {
 	return a.appendArms(out, byArm)
 }
 
-// appendArms appends {arm: [trials, sum of rewards]} in the order of the names.
+// appendArms appends {arm: [pulls, sum of rewards]} in the order of the names.
 func (a *adaptive) appendArms(out []byte, byArm []sums) []byte {
 	arms := a.Model.arms
 	out = mpack.AppendMapHeader(out, len(arms.sorted))
@@ -186,4 +186,4 @@ func (a *adaptive) Status(set func(key, value string)) {
 var _ engine.Evaluated = (*adaptive)(nil)
 
 // Quality implements engine.Evaluated.
-func (a *adaptive) Quality() []engine.Figure { return a.quality.Quality() }
+func (a *adaptive) Quality() []engine.Metric { return a.quality.Quality() }

@@ -49,12 +49,12 @@ func (n node) choose(likes string) (id, arm string, probability float64) {
 	return choice[0].(string), choice[1].(string), choice[2].(float64)
 }
 
-// totals returns the trials and the rewards of all arms.
-func (n node) totals() (trials int64, rewards float64) {
+// totals returns the pulls and the rewards of all arms.
+func (n node) totals() (pulls int64, rewards float64) {
 	for _, e := range n.must("get_arms").(goldentest.Map) {
-		trials, rewards = trials+e.Value.(list)[0].(int64), rewards+e.Value.(list)[1].(float64)
+		pulls, rewards = pulls+e.Value.(list)[0].(int64), rewards+e.Value.(list)[1].(float64)
 	}
-	return trials, rewards
+	return pulls, rewards
 }
 
 // serve lets n visitors come, each of whom likes one arm, and returns the share that has got it.
@@ -115,10 +115,10 @@ func TestProbabilitiesAreTrue(t *testing.T) {
 func TestChoicesWithoutRewardCountAsZero(t *testing.T) {
 	c, nodes := adaptiveNodes(t, `, "reward_timeout": 2.5`, 1)
 	n := nodes[0]
-	want := func(trials int64, rewards float64) {
+	want := func(pulls int64, rewards float64) {
 		t.Helper()
-		if gotTrials, got := n.totals(); gotTrials != trials || got != rewards {
-			t.Fatalf("%d trials with the rewards %v, want %d with %v", gotTrials, got, trials, rewards)
+		if gotPulls, got := n.totals(); gotPulls != pulls || got != rewards {
+			t.Fatalf("%d trials with the rewards %v, want %d with %v", gotPulls, got, pulls, rewards)
 		}
 	}
 	expired, _, _ := n.choose("a")
@@ -147,12 +147,12 @@ func TestChoicesWithoutRewardCountAsZero(t *testing.T) {
 	if n.must("reward", deleted, 1.0) != false {
 		t.Error("the reward of a deleted arm was learned")
 	}
-	if !bytes.Equal(c.Repeat(t, 0).Pack(nil), n.Pack(nil)) {
+	if !bytes.Equal(c.Replay(t, 0).Pack(nil), n.Pack(nil)) {
 		t.Error("the replay leads to another model")
 	}
 }
 
-// Whatever the order of rewards and the number of clients, each choice is one trial.
+// Whatever the order of rewards and the number of clients, each choice is one pull.
 func TestEachChoiceCountsOnce(t *testing.T) {
 	c, nodes := adaptiveNodes(t, "", 1)
 	c.Alone = false
@@ -177,10 +177,10 @@ func TestEachChoiceCountsOnce(t *testing.T) {
 	for range 4 {
 		n.choose("a")
 	}
-	replayed := c.Repeat(t, 0)
+	replayed := c.Replay(t, 0)
 	for _, n := range []node{n, {replayed, t, goldentest.InProcess(replayed)}} {
-		if trials, rewards := n.totals(); trials != 800 || rewards != 240 {
-			t.Errorf("%d trials with the rewards %v, want 800 with 240", trials, rewards)
+		if pulls, rewards := n.totals(); pulls != 800 || rewards != 240 {
+			t.Errorf("%d trials with the rewards %v, want 800 with 240", pulls, rewards)
 		}
 	}
 }
@@ -207,8 +207,8 @@ func TestServersShareContexts(t *testing.T) {
 		nodes[1].serve(r, 50, 1, 0)
 		c.Mix()
 	}
-	if trials, _ := nodes[2].totals(); trials != 450 {
-		t.Errorf("the third server knows %d trials of 450", trials)
+	if pulls, _ := nodes[2].totals(); pulls != 450 {
+		t.Errorf("the third server knows %d trials of 450", pulls)
 	}
 	if right := nodes[2].serve(r, 100, 1, 0); right < 0.95 {
 		t.Errorf("%.2f of the third server's first choices are right", right)
@@ -229,7 +229,7 @@ func TestMixIsDamped(t *testing.T) {
 		}
 	}
 	expected := func() float64 {
-		a, s := c.Engines[0].(*adaptive), &scratch{probe: fv.NewTrial()}
+		a, s := c.Engines[0].(*adaptive), &scratch{probe: fv.NewProbe()}
 		if err := a.convert(goldentest.Append(nil, context), s.probe, s); err != nil {
 			t.Fatal(err)
 		}
@@ -291,8 +291,8 @@ func TestMemoryFollowsChanges(t *testing.T) {
 		if players, contexts := both(200); forgets && min(players, contexts) < 0.9 || !forgets && players > 0.1 {
 			t.Errorf("with %q, the new best arm has %.2f of a player's choices and %.2f of a context's", parameters, players, contexts)
 		}
-		if trials, _ := n.totals(); trials != map[bool]int64{false: 8400, true: 600}[forgets] {
-			t.Errorf("with %q, there are %d trials", parameters, trials)
+		if pulls, _ := n.totals(); pulls != map[bool]int64{false: 8400, true: 600}[forgets] {
+			t.Errorf("with %q, there are %d trials", parameters, pulls)
 		}
 	}
 }

@@ -77,7 +77,7 @@ func (m *adaptiveModel) Clear() {
 	}
 }
 
-// Mixables implements vectors.Model. Arms are registered and deleted on all nodes instead.
+// Mixables implements vectors.Model. Arms are registered and deleted on all servers instead.
 func (m *adaptiveModel) Mixables() []engine.Mixable {
 	return []engine.Mixable{m.players.ledger, m.contexts.rewards, m.contexts.features}
 }

@@ -8,7 +8,7 @@ import (
 )
 
 // arms numbers the registered arms, and those deleted here for which a MIX
-// still brings results of other nodes. Numbers are reused after an arm is
+// still brings results of other servers. Numbers are reused after an arm is
 // deleted.
 type arms struct {
 	numbers map[string]uint32

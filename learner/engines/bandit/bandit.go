@@ -24,7 +24,7 @@ import (
 // Bandit is the engine of the bandit service.
 type Bandit struct {
 	options
-	cluster  bool // whether changes may be repeated on the model of another node
+	cluster  bool // whether changes may be repeated on the model of another server
 	arms     *arms
 	players  players
 	random   *mt19937.Source // shared by all players, never reset
@@ -119,7 +119,7 @@ func (b *Bandit) selectArm(c *engine.Call) error {
 		if place = b.tried(c, place); place < 0 {
 			return errNoArm
 		}
-		b.own(player).add(b.arms.order[place], place, armInfo{trials: 1})
+		b.own(player).add(b.arms.order[place], place, armInfo{pulls: 1})
 		b.quality.Choose()
 	}
 	c.Out = mpack.AppendRaw(c.Out, b.arms.list[b.arms.order[place]].name)
@@ -129,7 +129,7 @@ func (b *Bandit) selectArm(c *engine.Call) error {
 // tried returns the place of the arm that a call tries: the chosen one or, if the
 // call is repeated, that of the first time. It returns -1 if that was deleted.
 func (b *Bandit) tried(c *engine.Call, chosen int) int {
-	if !b.cluster && !c.Repeated() {
+	if !b.cluster && !c.Replaying() {
 		return chosen
 	}
 	name, err := c.Bytes(func() ([]byte, error) {
@@ -181,7 +181,7 @@ func (b *Bandit) reward(c *engine.Call, player, name []byte, reward float64) (kn
 		gain.weight = b.gain(c, player, place, reward)
 	}
 	if !b.assumeUnrewarded {
-		gain.trials = 1
+		gain.pulls = 1
 	}
 	b.own(player).add(arm, place, gain)
 	if b.assumeUnrewarded {
@@ -199,7 +199,7 @@ func (b *Bandit) gain(c *engine.Call, player []byte, place int, reward float64) 
 		b.history.load(b.arms, b.find(player))
 		return b.method.gain(&b.history, b.parameter, place, reward)
 	}
-	if b.cluster || c.Repeated() {
+	if b.cluster || c.Replaying() {
 		bits, err := c.Number(func() (uint64, error) { return math.Float64bits(compute()), nil })
 		if err == nil {
 			return math.Float64frombits(bits)
@@ -220,9 +220,9 @@ func (b *Bandit) getEvaluation(call *engine.Call) error {
 var _ engine.Evaluated = (*Bandit)(nil)
 
 // Quality implements engine.Evaluated.
-func (b *Bandit) Quality() []engine.Figure { return b.quality.Quality() }
+func (b *Bandit) Quality() []engine.Metric { return b.quality.Quality() }
 
-// getArmInfo appends {arm: [trials, weight]} of all arms in the order of their
+// getArmInfo appends {arm: [pulls, weight]} of all arms in the order of their
 // names, whether or not the player exists.
 func (b *Bandit) getArmInfo(out, player []byte) ([]byte, error) {
 	parts := b.find(player)
@@ -251,7 +251,7 @@ func (b *Bandit) getArms(out []byte) []byte {
 	return out
 }
 
-// reset deletes a player on this node.
+// reset deletes a player on this server.
 func (b *Bandit) reset(player []byte) (bool, error) {
 	row := b.players.Find(player)
 	if row < 0 {

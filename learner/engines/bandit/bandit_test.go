@@ -11,7 +11,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 )
 
-// node is an engine under test, with a way to call it.
+// server is an engine under test, with a way to call it.
 type node struct {
 	engine.Engine
 	t    testing.TB
@@ -79,12 +79,12 @@ func (n node) info(player string) string {
 	return strings.Join(all, " ")
 }
 
-// trials returns how often a player has tried any arm.
-func (n node) trials(player string) int64 {
+// pulls returns how often a player has tried any arm.
+func (n node) pulls(player string) int64 {
 	var h history
 	b := n.Engine.(*Bandit)
 	h.load(b.arms, b.find([]byte(player)))
-	return h.trials
+	return h.pulls
 }
 
 func (n node) wantInfo(player, want string) {
@@ -161,7 +161,7 @@ func TestArms(t *testing.T) {
 	if a := n.Engine.(*Bandit).arms; a.list[a.order[1]].name != "b" {
 		t.Error("an arm that was registered again is not the last")
 	}
-	if got := n.trials("p"); got != 1 {
+	if got := n.pulls("p"); got != 1 {
 		t.Errorf("%d trials of p, want 1", got)
 	}
 	n.must("clear")
@@ -207,7 +207,7 @@ func TestThompsonRewards(t *testing.T) {
 	}
 	n.must("register_reward", "p", "a", int64(1))
 	n.wantInfo("p", "a:0/1")
-	n.must("select_arm", "p") // more successes than trials
+	n.must("select_arm", "p") // more successes than pulls
 }
 
 // The better arm is chosen even if exponentials overflow or underflow.

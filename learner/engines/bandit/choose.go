@@ -30,7 +30,7 @@ type scratch struct {
 
 func withScratch(handle func(c *engine.Call, s *scratch) error) engine.Handler {
 	const large = 1 << 18 // bytes of arguments, after which the memory is not kept
-	pool := sync.Pool{New: func() any { return &scratch{vector: &fv.Vector{}, probe: fv.NewTrial()} }}
+	pool := sync.Pool{New: func() any { return &scratch{vector: &fv.Vector{}, probe: fv.NewProbe()} }}
 	return func(c *engine.Call) error {
 		s, size := pool.Get().(*scratch), c.Args.Len()
 		err := handle(c, s)
@@ -153,7 +153,7 @@ func (a *adaptive) reward(c *engine.Call, s *scratch) error {
 		return d.Err()
 	}
 	o := feedback{reward: reward, presumed: true} // only corrections are replayed as this method
-	if !c.Repeated() {
+	if !c.Replaying() {
 		var err error
 		if o, err = a.choices.take(id, reward); err != nil {
 			return err
@@ -202,7 +202,7 @@ func (a *adaptive) learn(c *engine.Call, o feedback, v *fv.Vector, s *scratch) b
 	defer c.Unlock()
 	arm, place := a.Model.arms.find(o.arm)
 	evaluated := prequential.Pull{Reward: o.reward, Origin: o.origin, Random: o.random}
-	if c.Repeated() {
+	if c.Replaying() {
 		evaluated.Origin = prequential.Replayed
 	}
 	switch {
@@ -224,7 +224,7 @@ func (a *adaptive) train(c *engine.Call, s *scratch) error {
 	if err != nil {
 		return err
 	}
-	for r, i := c.Args, 0; i < n && !c.Repeated(); i++ {
+	for r, i := c.Args, 0; i < n && !c.Replaying(); i++ {
 		if err := a.check(c, &r, s); err != nil {
 			return err
 		}

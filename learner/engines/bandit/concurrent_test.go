@@ -10,7 +10,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/service"
 )
 
-// Clients play while the node mixes and saves, under the locks that nodes
+// Clients play while the server mixes and saves, under the locks that servers
 // take: every reward is counted once. Run with -race.
 func TestPlayWhileMixing(t *testing.T) {
 	n := newNode(t, settings("ts", false), "a", "b")
@@ -68,7 +68,7 @@ func TestPlayWhileMixing(t *testing.T) {
 	mix()
 	total := int64(0)
 	for _, p := range players {
-		total += n.trials(p)
+		total += n.pulls(p)
 	}
 	if total != clients*each {
 		t.Errorf("%d rewards were counted, want %d", total, clients*each)

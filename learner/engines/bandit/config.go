@@ -70,7 +70,7 @@ const adaptiveMethod = "adaptive"
 // adaptiveOptions are its parameters.
 type adaptiveOptions struct {
 	assumeUnrewarded bool          // as in options; it concerns only players
-	retention        float64       // the factor by which each trial shrinks the earlier ones
+	retention        float64       // the factor by which each pull shrinks the earlier ones
 	timeout          time.Duration // after which a choice has the reward 0
 	seed             uint32
 }

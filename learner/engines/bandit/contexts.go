@@ -30,9 +30,9 @@ var (
 // features has the evidence by feature.
 type features struct{ ledger }
 
-// NewFold implements engine.Mixable. Between two MIXes, all nodes correct the same errors with the same
+// NewFold implements engine.Mixable. Between two MIXes, all servers correct the same errors with the same
 // correlated features, so the plain sum of their diffs would overshoot. The sums of a feature and an arm from
-// k nodes are therefore divided by √k. The fold counts the nodes in the squares, which features do not use.
+// k servers are therefore divided by √k. The fold counts the servers in the squares, which features do not use.
 func (f features) NewFold() engine.Fold {
 	plain := evidenceKind(newArms(), aging{retention: f.retention}) // the diffs cover the same period, so none drifts
 	damped := plain

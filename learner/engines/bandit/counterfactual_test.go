@@ -80,7 +80,7 @@ func TestEvaluationSeparatesLogsAndEstimatesRandomChoice(t *testing.T) {
 	if kept := len(c.Engines[0].(*adaptive).choices.counterfactuals.byChoice); kept != 1 {
 		t.Errorf("%d counterfactuals are kept for one open choice", kept)
 	}
-	if replayed := baselinesOf(t, goldentest.InProcess(c.Repeat(t, 1))); replayed["logged"] != 0 {
+	if replayed := baselinesOf(t, goldentest.InProcess(c.Replay(t, 1))); replayed["logged"] != 0 {
 		t.Errorf("a replay counts own choices as logged: %v", replayed)
 	}
 	if released := nodes[0].must("get_evaluation").(list); len(released) != 6 {

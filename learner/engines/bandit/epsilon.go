@@ -23,7 +23,7 @@ var epsilonDecreasing = method{
 	condition: "0 < d < 1",
 	valid:     func(d float64) bool { return 0 < d && d < 1 },
 	choose: func(h *history, d float64, r *mt19937.Source) int {
-		t := float64(h.trials + 1)
+		t := float64(h.pulls + 1)
 		return explore(h, min(1, 5*float64(len(h.arms))*(math.Log(t)/t)/float64(d*d)), r)
 	},
 }

@@ -14,7 +14,7 @@ import (
 // sums are what the method adaptive knows about an arm. For a player, they are the number of pulls
 // and the sums of the rewards and of their squares. For a feature, they are the precision of its
 // weight, without that of the prior, and the weight times the whole precision. In both cases,
-// the sums of several nodes add up.
+// the sums of several servers add up.
 type sums struct{ n, sum, squares float64 }
 
 func (s sums) plus(factor float64, o sums) sums {

@@ -37,16 +37,16 @@ var methods = map[string]*method{
 
 // history is a player's results with each arm, in the order of registration.
 type history struct {
-	arms   []armInfo
-	trials int64     // of all arms, including those that were deleted
-	odds   []float64 // relative probabilities of the arms, as some methods compute them
+	arms  []armInfo
+	pulls int64     // of all arms, including those that were deleted
+	odds  []float64 // relative probabilities of the arms, as some methods compute them
 }
 
 // load sets h to the history of the player with a tally.
 func (h *history) load(a *arms, parts *shared.Parts[tally]) {
-	h.trials, h.arms = 0, h.arms[:0]
+	h.pulls, h.arms = 0, h.arms[:0]
 	for i := range parts {
-		h.trials += parts[i].total
+		h.pulls += parts[i].total
 	}
 	for i, arm := range a.order {
 		h.arms = append(h.arms, sum(parts, arm, i))
@@ -56,10 +56,10 @@ func (h *history) load(a *arms, parts *shared.Parts[tally]) {
 // mean returns the mean reward of an arm; 0 if it was not tried.
 func (h *history) mean(i int) float64 {
 	n := &h.arms[i]
-	if n.trials == 0 {
+	if n.pulls == 0 {
 		return 0
 	}
-	return n.weight / float64(n.trials)
+	return n.weight / float64(n.pulls)
 }
 
 // best returns the arm with the largest score, the first of equal ones.

@@ -48,7 +48,7 @@ func TestWorkedMix(t *testing.T) {
 	}
 	for _, n := range []node{a, b} {
 		n.wantInfo("player1", "fuga:1/0 hoge:2/1 piyo:1/1")
-		if total := n.trials("player1"); total != 4 {
+		if total := n.pulls("player1"); total != 4 {
 			t.Errorf("%d trials in all, want 4", total)
 		}
 	}
@@ -115,8 +115,8 @@ func TestNothingIsLost(t *testing.T) {
 		}
 		round(-1, func() {})
 		for _, p := range players {
-			want := fmt.Sprintf("a:%v/%v b:%v/%v c:%v/%v", all[p]["a"].trials, all[p]["a"].weight,
-				all[p]["b"].trials, all[p]["b"].weight, all[p]["c"].trials, all[p]["c"].weight)
+			want := fmt.Sprintf("a:%v/%v b:%v/%v c:%v/%v", all[p]["a"].pulls, all[p]["a"].weight,
+				all[p]["b"].pulls, all[p]["b"].weight, all[p]["c"].pulls, all[p]["c"].weight)
 			for i, n := range nodes {
 				if got := n.info(p); got != want {
 					r.Fatalf("node %d: %s has %s, want %s", i, p, got, want)

@@ -9,7 +9,7 @@ import (
 )
 
 // players are the tallies of all players. MIX does not share arms, because they
-// are registered and deleted on all nodes.
+// are registered and deleted on all servers.
 type players struct{ *shared.Table[tally] }
 
 // NewFold implements engine.Mixable. A fold numbers arms independently of the

@@ -7,8 +7,8 @@ import (
 	"github.com/jubatus/jubatus-go/integration/testkit/goldentest"
 )
 
-// Changes of a node can be repeated on the model of another one, which has other results: the same
-// trials and rewards are added as the first time.
+// Changes of a server can be repeated on the model of another one, which has other results: the same
+// pulls and rewards are added as the first time.
 func TestRepeatOnOtherModel(t *testing.T) {
 	for method := range parameters {
 		for _, assume := range []bool{false, true} {
@@ -29,11 +29,11 @@ func TestRepeatOnOtherModel(t *testing.T) {
 				other.must("register_reward", "p", "z", 1.0)
 			}
 			before := other.Engine.(*Bandit).tallyOf("p")
-			c.RepeatOn(t, 0, other.Engine)
+			c.ReplayOn(t, 0, other.Engine)
 			added, want := other.Engine.(*Bandit).tallyOf("p"), first.Engine.(*Bandit).tallyOf("p")
 			for _, arm := range arms {
-				got := armInfo{added[arm].trials - before[arm].trials, added[arm].weight - before[arm].weight}
-				if got.trials != want[arm].trials || !near(got.weight, want[arm].weight) {
+				got := armInfo{added[arm].pulls - before[arm].pulls, added[arm].weight - before[arm].weight}
+				if got.pulls != want[arm].pulls || !near(got.weight, want[arm].weight) {
 					t.Errorf("%s, assume_unrewarded %v: %v was added for %s, want %v", method, assume, got, arm, want[arm])
 				}
 			}

@@ -11,24 +11,24 @@ import (
 // armInfo is the number of times an arm was tried and the sum of its rewards,
 // which exp3 weights.
 type armInfo struct {
-	trials int64
+	pulls  int64
 	weight float64
 }
 
 func (n armInfo) plus(o armInfo) armInfo {
-	return armInfo{n.trials + o.trials, n.weight + o.weight}
+	return armInfo{n.pulls + o.pulls, n.weight + o.weight}
 }
 
-// append appends [trials, weight].
+// append appends [pulls, weight].
 func (n armInfo) append(b []byte) []byte {
 	b = mpack.AppendArrayHeader(b, 2)
-	b = mpack.AppendInt(b, n.trials)
+	b = mpack.AppendInt(b, n.pulls)
 	return mpack.AppendFloat64(b, n.weight)
 }
 
 // tally is one player's results with each arm.
 type tally struct {
-	total int64  // trials, including those of arms that were deleted
+	total int64  // pulls, including those of arms that were deleted
 	cells []cell // by arm, ascending
 }
 
@@ -47,9 +47,9 @@ func (t *tally) find(arm uint32, hint int) (i int, ok bool) {
 	return slices.BinarySearchFunc(t.cells, arm, byArm)
 }
 
-// add adds to the info of an arm, and its trials to the total.
+// add adds to the info of an arm, and its pulls to the total.
 func (t *tally) add(arm uint32, hint int, n armInfo) {
-	t.total += n.trials
+	t.total += n.pulls
 	i, ok := t.find(arm, hint)
 	if !ok {
 		t.cells = slices.Insert(t.cells, i, cell{arm: arm})
@@ -57,10 +57,10 @@ func (t *tally) add(arm uint32, hint int, n armInfo) {
 	t.cells[i].armInfo = t.cells[i].plus(n)
 }
 
-// remove removes an arm and its trials.
+// remove removes an arm and its pulls.
 func (t *tally) remove(arm uint32) {
 	if i, ok := slices.BinarySearchFunc(t.cells, arm, byArm); ok {
-		t.total -= t.cells[i].trials
+		t.total -= t.cells[i].pulls
 		t.cells = slices.Delete(t.cells, i, i+1)
 	}
 }
@@ -95,7 +95,7 @@ func sum(parts *shared.Parts[tally], arm uint32, hint int) (n armInfo) {
 	return n
 }
 
-// tallies returns how to merge and encode tallies: [total, {arm: [trials,
+// tallies returns how to merge and encode tallies: [total, {arm: [pulls,
 // weight]}].
 func tallies(a *arms) shared.Kind[tally] {
 	return shared.Kind[tally]{
@@ -112,7 +112,7 @@ func tallies(a *arms) shared.Kind[tally] {
 			d.Tuple(&t.total, func(d *mpack.Decoder) {
 				t.cells = mpack.Entries(d, func(d *mpack.Decoder) (c cell) {
 					c.arm = a.number(d.Raw())
-					d.Fields(&c.trials, &c.weight)
+					d.Fields(&c.pulls, &c.weight)
 					return c
 				})
 			})

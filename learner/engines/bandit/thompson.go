@@ -11,7 +11,7 @@ var thompson = method{
 	choose: func(h *history, _ float64, r *mt19937.Source) int {
 		return h.best(func(i int) float64 {
 			n := &h.arms[i]
-			return r.Beta(n.weight+1, float64(n.trials)-n.weight+1)
+			return r.Beta(n.weight+1, float64(n.pulls)-n.weight+1)
 		})
 	},
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/features/fv"
 )
 
-// log trains a hundred trials of an arm, of which some are evenly spaced clicks. The others bring the base.
+// log trains a hundred pulls of an arm, of which some are evenly spaced clicks. The others bring the base.
 func (n node) log(arm, likes string, clicks int, base float64) {
 	rows := make(list, 100)
 	for i := range rows {
@@ -23,7 +23,7 @@ func (n node) log(arm, likes string, clicks int, base float64) {
 // expected returns the reward that the model expects of an arm.
 func (n node) expected(arm, likes string) float64 {
 	a := n.Engine.(*adaptive)
-	s := &scratch{probe: fv.NewTrial()}
+	s := &scratch{probe: fv.NewProbe()}
 	if err := a.convert(goldentest.Append(nil, visitor(likes)), s.probe, s); err != nil {
 		n.t.Fatal(err)
 	}
@@ -89,8 +89,8 @@ func TestEvidenceOfContextsAges(t *testing.T) {
 		if got := nodes[0].expected("a", "a"); math.Abs(got-0.1) > 0.04 {
 			t.Errorf("%d servers expect %.3f after the rate has fallen to 0.1", servers, got)
 		}
-		if trials, rewards := nodes[0].totals(); trials != 36_000 || rewards != 12_600 {
-			t.Errorf("%d servers count %d trials with the rewards %v", servers, trials, rewards)
+		if pulls, rewards := nodes[0].totals(); pulls != 36_000 || rewards != 12_600 {
+			t.Errorf("%d servers count %d trials with the rewards %v", servers, pulls, rewards)
 		}
 	}
 }
@@ -113,17 +113,17 @@ func TestPlayerLeavesAnArmThatHasBecomeWorse(t *testing.T) {
 	nodes[0].play(20_000, "a", reward)
 	c.Mix()
 
-	// Another server becomes the player's owner. Without aging, it would need 20,000 trials.
+	// Another server becomes the player's owner. Without aging, it would need 20,000 pulls.
 	owner := nodes[1]
 	means["a"] = 1
 	owner.play(4000, "b", reward)
 	if share := owner.play(500, "b", reward); share < 0.9 {
 		t.Errorf("the best arm has %.2f of the choices", share)
 	}
-	if trials, _ := owner.totals(); trials != 24_500 {
-		t.Errorf("there are %d trials, want 24,500", trials)
+	if pulls, _ := owner.totals(); pulls != 24_500 {
+		t.Errorf("there are %d trials, want 24,500", pulls)
 	}
-	if !bytes.Equal(c.Repeat(t, 1).Pack(nil), owner.Pack(nil)) {
+	if !bytes.Equal(c.Replay(t, 1).Pack(nil), owner.Pack(nil)) {
 		t.Error("the replay leads to another model")
 	}
 

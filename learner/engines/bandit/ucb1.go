@@ -13,13 +13,13 @@ var ucb1 = method{
 	unseeded: true,
 	choose: func(h *history, _ float64, _ *mt19937.Source) int {
 		for i := range h.arms {
-			if h.arms[i].trials == 0 {
+			if h.arms[i].pulls == 0 {
 				return i
 			}
 		}
-		ln := math.Log(float64(h.trials))
+		ln := math.Log(float64(h.pulls))
 		return h.best(func(i int) float64 {
-			return h.mean(i) + math.Sqrt(float64(2*ln)/float64(h.arms[i].trials))
+			return h.mean(i) + math.Sqrt(float64(2*ln)/float64(h.arms[i].pulls))
 		})
 	},
 }

@@ -59,7 +59,7 @@ func (b *Burst) process(k *keyword, leaving int) {
 
 // assignFor is like assign for such a call.
 func (b *Burst) assignFor(c *engine.Call) {
-	if c.Repeated() {
+	if c.Replaying() {
 		if a, err := c.Bytes(nil); err == nil && len(a) == len(b.keywords) {
 			b.assignAs(a)
 		}
@@ -98,7 +98,7 @@ func (b *Burst) assignAs(a []byte) {
 
 // ownsNew reports whether a keyword that a call adds is processed here.
 func (b *Burst) ownsNew(c *engine.Call, k *keyword) bool {
-	if b.peers == nil && !c.Repeated() {
+	if b.peers == nil && !c.Replaying() {
 		return true
 	}
 	n, err := c.Number(func() (uint64, error) {

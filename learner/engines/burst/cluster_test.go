@@ -13,7 +13,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// nodes are engines of one cluster.
+// servers are engines of one cluster.
 type nodes struct {
 	*goldentest.Cluster
 	clients []*client
@@ -26,7 +26,7 @@ func newNodes(t testing.TB, n int) *nodes {
 		Cluster: goldentest.NewCluster(t, New, "burst", configText(5, 10, 5, 5, -1), n),
 		owners:  map[string][]int{},
 	}
-	c.Homes = func(key string) []int {
+	c.RingOrder = func(key string) []int {
 		if o, ok := c.owners[key]; ok {
 			return o
 		}
@@ -38,7 +38,7 @@ func newNodes(t testing.TB, n int) *nodes {
 	return c
 }
 
-// everywhere calls a method on all nodes and returns their results.
+// everywhere calls a method on all servers and returns their results.
 func (c *nodes) everywhere(method string, args ...value) (answers list) {
 	for _, x := range c.clients {
 		answers = append(answers, x.ask(method, args...))
@@ -46,7 +46,7 @@ func (c *nodes) everywhere(method string, args ...value) (answers list) {
 	return answers
 }
 
-// move assigns a keyword to other nodes.
+// move assigns a keyword to other servers.
 func (c *nodes) move(keyword string, to ...int) {
 	c.owners[keyword] = to
 	c.Ring.Add(1)
@@ -54,7 +54,7 @@ func (c *nodes) move(keyword string, to ...int) {
 
 func (c *nodes) burst(i int) *Burst { return c.Engines[i].(*Burst) }
 
-// processed returns the nodes that process a keyword.
+// processed returns the servers that process a keyword.
 func (c *nodes) processed(keyword string) (where []int) {
 	for i := range c.Engines {
 		if k := c.burst(i).byName[keyword]; k != nil && k.processed {
@@ -64,7 +64,7 @@ func (c *nodes) processed(keyword string) (where []int) {
 	return where
 }
 
-// counted returns the number of documents in a node's newest result of a
+// counted returns the number of documents in a server's newest result of a
 // keyword.
 func (c *nodes) counted(i int, keyword string) (n int64) {
 	for _, b := range c.clients[i].ask("get_result", keyword).(list)[1].(list) {
@@ -114,7 +114,7 @@ func TestOwnersProcess(t *testing.T) {
 	}
 }
 
-// A node that takes over a keyword continues from the shared counts. The node
+// A server that takes over a keyword continues from the shared counts. The server
 // that loses it continues to count for a while.
 func TestTakeOver(t *testing.T) {
 	c := newNodes(t, 3)
@@ -219,7 +219,7 @@ func TestBetweenDiffAndPut(t *testing.T) {
 			t.Errorf("node %d has %d documents of a keyword that is new", i, n)
 		}
 	}
-	// Nor by a MIX that a node's own diff came too late for.
+	// Nor by a MIX that a server's own diff came too late for.
 	c.mixWith(t, func() {
 		c.everywhere("remove_keyword", "again")
 		for i := range c.Engines {
@@ -287,7 +287,7 @@ func TestModelOfPeer(t *testing.T) {
 	}
 }
 
-// The order of the nodes does not matter for the results: of the
+// The order of the servers does not matter for the results: of the
 // same window the one with more documents counts.
 func TestMixCommutes(t *testing.T) {
 	outer := t

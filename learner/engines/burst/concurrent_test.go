@@ -12,7 +12,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/service"
 )
 
-// Clients read and write while a node mixes, saves and changes its mind about
+// Clients read and write while a server mixes, saves and changes its mind about
 // keywords; every document counts once. It is for the race detector.
 func TestEverythingAtOnce(t *testing.T) {
 	const tellers, calls = 2, 200

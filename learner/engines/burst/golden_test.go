@@ -12,7 +12,7 @@ const golden = "../../testdata/golden"
 func TestGolden(t *testing.T) {
 	goldentest.Suite{
 		Factory: New, Folder: golden, Engine: "burst",
-		// The ring had named the second of the recorded nodes twice.
-		Homes: func(string, string) []int { return []int{1} },
+		// The ring had named the second of the recorded servers twice.
+		RingOrder: func(string, string) []int { return []int{1} },
 	}.Run(t)
 }

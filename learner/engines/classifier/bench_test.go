@@ -19,7 +19,7 @@ import (
 
 const plainConverter = `{"string_rules":[{"key":"*","type":"str","sample_weight":"bin","global_weight":"bin"}],"num_rules":[{"key":"*","type":"num"}]}`
 
-// bare calls a handler as the node does, again and again with one Call.
+// bare calls a handler as the server does, again and again with one Call.
 type bare struct {
 	handlers map[string]engine.Handler
 	model    sync.RWMutex

@@ -38,12 +38,12 @@ func TestGolden(t *testing.T) {
 		Tolerance: tolerance, DiffOrder: goldentest.Set, Joined: true,
 		// Recorded rows have no owner.
 		Named: []string{"", ""},
-		Repeat: func(t *testing.T, e engine.Engine, outcome []byte) {
+		Replay: func(t *testing.T, e engine.Engine, outcome []byte) {
 			switch m := e.(Classifier).Model.(type) {
 			case *hashed:
-				instancestest.Repeat(t, m.vectors, outcome)
+				instancestest.Replay(t, m.vectors, outcome)
 			case *exact:
-				instancestest.Repeat(t, m.vectors, outcome)
+				instancestest.Replay(t, m.vectors, outcome)
 			}
 		},
 	}.Run(t)

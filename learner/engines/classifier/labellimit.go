@@ -60,7 +60,7 @@ func (l *labelLimit) guard(handlers map[string]engine.Handler) {
 
 // check returns an error if the model has no room for the new labels of a call.
 func (l *labelLimit) check(c *engine.Call, read labelsOf) error {
-	if c.Repeated() {
+	if c.Replaying() {
 		return nil
 	}
 	n := 1

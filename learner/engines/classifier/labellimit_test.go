@@ -44,7 +44,7 @@ func TestLimitOfLabels(t *testing.T) {
 
 		// The journal of a release without the limit can have more labels. The model then still learns those that it has.
 		replay := engine.Call{Context: context.Background()}
-		replay.Repeat(engine.Change{N: 1, Args: examplesWith("d", "e")})
+		replay.Replay(engine.Change{N: 1, Args: examplesWith("d", "e")})
 		replay.Begin(&c.model, service.Update)
 		if err := c.handlers["train"](&replay); err != nil {
 			t.Errorf("edition %d, replay: %v", edition, err)

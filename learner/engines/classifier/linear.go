@@ -35,7 +35,7 @@ func newLinear(r *rule, regularization float32, u unlearner.Unlearner, env engin
 		rule:      r,
 		constants: newConstants(regularization),
 		table: linear.NewLinear(linear.Options{
-			Shared: env.Cluster, Foreign: env.Foreign, Variance: r.variances, MaxStep: maxStep,
+			Shared: env.Cluster, CompatibilityMode: env.CompatibilityMode, Variance: r.variances, MaxStep: maxStep,
 		}),
 		counts:    shared.NewCounts(),
 		unlearner: u,

@@ -183,7 +183,7 @@ func TestDeleteLabel(t *testing.T) {
 	}
 }
 
-// What is learned between diff and put of a mix stays, and every node has all
+// What is learned between diff and put of a mix stays, and every server has all
 // after the next one.
 func TestNeighborsLoseNothing(t *testing.T) {
 	for _, method := range []string{"lsh", "euclid_lsh", "cosine", "euclidean"} {

@@ -140,7 +140,7 @@ func (c Classifier) learnLater(out, label, stored []byte, d *datum.Datum, v *fv.
 	if err := c.train(label, d, v, s, true); err != nil {
 		return nil, err
 	}
-	if c.quality != nil && !v.Call.Repeated() {
+	if c.quality != nil && !v.Call.Replaying() {
 		c.quality.Learned(nil, label)
 	}
 	return mpack.AppendBool(out, x.Right), nil
@@ -152,7 +152,7 @@ func (c Classifier) NewEpoch() { c.quality.answers().Restart() }
 var _ engine.Evaluated = Classifier{}
 
 // Quality implements engine.Evaluated.
-func (c Classifier) Quality() []engine.Figure {
+func (c Classifier) Quality() []engine.Metric {
 	if c.quality == nil {
 		return nil
 	}

@@ -320,7 +320,7 @@ func (e *stackedEngine) clear() (bool, error) {
 func (e *stackedEngine) NewEpoch() { e.quality.Restart() }
 
 // Quality implements engine.Evaluated.
-func (e *stackedEngine) Quality() []engine.Figure { return e.quality.Quality() }
+func (e *stackedEngine) Quality() []engine.Metric { return e.quality.Quality() }
 
 // Examples returns the number of examples of all labels.
 func (e *stackedEngine) Examples() uint64 { return sumCounts(e.counts.AppendAll(nil)) }

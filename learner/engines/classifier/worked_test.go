@@ -127,7 +127,7 @@ func TestWorkedExamples(t *testing.T) {
 	}
 }
 
-// Two nodes learn independently, mix, one continues to learn, and they mix
+// Two servers learn independently, mix, one continues to learn, and they mix
 // again.
 func TestWorkedMix(t *testing.T) {
 	a, b := build(t, workedConfig("AROW"), true), build(t, workedConfig("AROW"), true)

@@ -58,7 +58,7 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 		return nil, err
 	}
 	e, err := vectors.WithOptions(converter, options, func() (*model, error) {
-		x, err := newMethod(name, parameter, distance, env.Foreign)
+		x, err := newMethod(name, parameter, distance, env.CompatibilityMode)
 		if err != nil {
 			return nil, err
 		}
@@ -73,7 +73,7 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 	if err != nil {
 		return nil, err
 	}
-	e.Converter.Weights().CountOccurrences(env.Foreign)
+	e.Converter.Weights().CountOccurrences(env.CompatibilityMode)
 	return Clustering{e}, nil
 }
 

@@ -21,7 +21,7 @@ func build(t testing.TB, cfg string, cluster bool) Clustering {
 	return goldentest.Build(t, New, cfg, goldentest.Env(cluster)).(Clustering)
 }
 
-// named builds a node of a cluster.
+// named builds a server of a cluster.
 func named(t testing.TB, cfg, id string) Clustering {
 	t.Helper()
 	env := goldentest.Env(true)
@@ -47,7 +47,7 @@ func compressiveConfig(method string, bucket, length, compressed, base int, fact
 		method, bucket, length, compressed, base, factor, threshold, numConverter)
 }
 
-// bare calls handlers as the node does.
+// bare calls handlers as the server does.
 type bare struct {
 	handlers map[string]engine.Handler
 	model    sync.RWMutex

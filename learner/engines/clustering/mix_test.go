@@ -65,7 +65,7 @@ func TestDiffIsWhole(t *testing.T) {
 	}
 }
 
-// Folding is in the order of names, whatever the order of the nodes, and lists
+// Folding is in the order of names, whatever the order of the servers, and lists
 // of one name are one.
 func TestFoldOrder(t *testing.T) {
 	cfg := simpleConfig(kmeans2, 100)

@@ -19,7 +19,7 @@ const copyWanted = 2
 // mayAsk reports whether to call other servers for missing nodes and edges. It
 // must be called after the method's arguments have been read.
 func (g *Graph) mayAsk(c *engine.Call) bool {
-	return g.peers != nil && !c.Repeated() && c.Args.Len() == 0
+	return g.peers != nil && !c.Replaying() && c.Args.Len() == 0
 }
 
 // question is a call of a method that only reads.

@@ -86,7 +86,7 @@ func (g *Graph) changeOrAdopt(c *engine.Call, q request, do func(q request) erro
 	c.Lock()
 	q.at = g.time(c)
 	err := do(q)
-	if err == nil && q.at > 0 && !c.Repeated() {
+	if err == nil && q.at > 0 && !c.Replaying() {
 		g.noteRaised(c, q.id)
 	}
 	return err
@@ -130,7 +130,7 @@ func (g *Graph) exists(c *engine.Call, q request, query []byte) bool {
 
 // handleCreateNode creates a node with a new id.
 func (g *Graph) handleCreateNode(c *engine.Call) error {
-	if g.peers == nil || c.Repeated() {
+	if g.peers == nil || c.Replaying() {
 		c.Lock()
 		g.newNode(g.nextID)
 		c.Out = appendID(c.Out, g.nextID)
@@ -216,7 +216,7 @@ func (g *Graph) handleCreateEdge(c *engine.Call) error {
 	if err := d.Err(); err != nil {
 		return err
 	}
-	if g.peers == nil || c.Repeated() {
+	if g.peers == nil || c.Replaying() {
 		c.Lock()
 		id := g.nextID
 		g.nextID++ // even after an error
@@ -282,7 +282,7 @@ func (g *Graph) handleRemoveNode(c *engine.Call) error {
 	err = g.removeGlobal(q.id)
 	c.Unlock()
 	switch {
-	case c.Repeated(): // in a cluster, the call has succeeded although the list lacked the node
+	case c.Replaying(): // in a cluster, the call has succeeded although the list lacked the node
 	case g.peers != nil:
 		g.removeFromOthers(c, q)
 	case err != nil:

@@ -20,7 +20,7 @@ import (
 )
 
 // ring has three nodes, of which the one that the last digit of a key names is
-// its first home, and the next one the second.
+// its first owner, and the next one the second.
 func ring(key string) []int {
 	first := int(key[len(key)-1]) % 3
 	return []int{first, (first + 1) % 3, (first + 2) % 3}
@@ -35,18 +35,18 @@ type peered struct {
 func cluster(t testing.TB) *peered {
 	t.Helper()
 	p := &peered{Cluster: goldentest.NewCluster(t, New, "graph", settings, 3)}
-	p.Homes = ring
+	p.RingOrder = ring
 	for i := range p.Engines {
 		p.nodes = append(p.nodes, client{t, p.Caller(i)})
 	}
 	return p
 }
 
-// homes calls all homes of a key, as proxies do, and returns the first answer
+// owners calls all owners of a key, as proxies do, and returns the first answer
 // and every error.
-func (p *peered) homes(key, method string, args ...value) (answer value, failures []string) {
-	for i, home := range ring(key)[:2] {
-		v, failure := p.nodes[home].try(method, append([]value{key}, args...)...)
+func (p *peered) owners(key, method string, args ...value) (answer value, failures []string) {
+	for i, owner := range ring(key)[:2] {
+		v, failure := p.nodes[owner].try(method, append([]value{key}, args...)...)
 		if failure != "" {
 			failures = append(failures, failure)
 		} else if i == 0 || answer == nil {
@@ -68,25 +68,25 @@ func TestClusterFlows(t *testing.T) {
 	for id := range 6 {
 		c.want(fmt.Sprint(id+1), "create_node")
 		for i := range 3 {
-			home := slices.Contains(ring(fmt.Sprint(id + 1))[:2], i)
-			if got := p.has(i, "get_node", fmt.Sprint(id+1)); got != home {
+			owner := slices.Contains(ring(fmt.Sprint(id + 1))[:2], i)
+			if got := p.has(i, "get_node", fmt.Sprint(id+1)); got != owner {
 				t.Errorf("node %d on server %d: %v", id+1, i, got)
 			}
 		}
 	}
 	first := p.nodes[ring("1")[0]]
 	first.want(int64(7), "create_edge", "1", edgeOf(nil, "1", "2"))
-	for _, home := range ring("1")[:2] {
-		p.nodes[home].want(edgeOf(nil, "1", "2"), "get_edge", "1", int64(7), true)
+	for _, owner := range ring("1")[:2] {
+		p.nodes[owner].want(edgeOf(nil, "1", "2"), "get_edge", "1", int64(7), true)
 	}
 	if p.has(ring("1")[2], "get_edge", "1", int64(7)) {
 		t.Error("an edge on a server that is no home of its source")
 	}
 	c.fails("manual mix is available only in standalone mode.", "update_index")
-	if _, failures := p.homes("3", "remove_node"); len(failures) > 0 {
+	if _, failures := p.owners("3", "remove_node"); len(failures) > 0 {
 		t.Errorf("removing a node: %v", failures)
 	}
-	if _, failures := p.homes("3", "get_node"); !cmp.Equal(failures, []string{"get_node", "get_node"}) {
+	if _, failures := p.owners("3", "get_node"); !cmp.Equal(failures, []string{"get_node", "get_node"}) {
 		t.Errorf("getting it: %v", failures)
 	}
 	// All servers remove it.
@@ -180,7 +180,7 @@ func TestFailuresHalfWay(t *testing.T) {
 			p := cluster(t)
 			p.nodes[0].do("create_node")
 			p.nodes[0].do("create_node")
-			// Node 3 has its homes at 0 and 1, node 4 at 1 and 2.
+			// Node 3 has its owners at 0 and 1, node 4 at 1 and 2.
 			p.nodes[0].do("create_node")
 			p.faults(nth, after)
 			v, failure := p.nodes[0].try("create_node")
@@ -199,14 +199,14 @@ func TestFailuresHalfWay(t *testing.T) {
 			if v != "4" {
 				t.Errorf("call %d fails, after %v: %v, error %q", nth, after, v, failure)
 			}
-			if _, failures := p.homes("4", "get_node"); len(failures) > 0 {
+			if _, failures := p.owners("4", "get_node"); len(failures) > 0 {
 				t.Errorf("get_node: %v", failures)
 			}
-			if _, failures := p.homes("4", "update_node", goldentest.Map{{Key: "a", Value: "b"}}); len(failures) > 0 {
+			if _, failures := p.owners("4", "update_node", goldentest.Map{{Key: "a", Value: "b"}}); len(failures) > 0 {
 				t.Errorf("update_node: %v", failures)
 			}
-			for _, home := range ring("4")[:2] {
-				p.nodes[home].want(list{goldentest.Map{{Key: "a", Value: "b"}}, list{}, list{}}, "get_node", "4", true)
+			for _, owner := range ring("4")[:2] {
+				p.nodes[owner].want(list{goldentest.Map{{Key: "a", Value: "b"}}, list{}, list{}}, "get_node", "4", true)
 			}
 		}
 	}
@@ -230,14 +230,14 @@ func TestEdgeHalfWay(t *testing.T) {
 			if method == "update_edge" {
 				args = append(args, edgeOf(goldentest.Map{{Key: "a", Value: "b"}}, "", ""))
 			}
-			if _, failures := p.homes("3", method, args...); len(failures) > 0 {
+			if _, failures := p.owners("3", method, args...); len(failures) > 0 {
 				// The first has removed it before the second could ask.
 				if !(method == "remove_edge" && !after && cmp.Equal(failures, []string{"remove_edge:eid"})) {
 					t.Errorf("%s: %v", method, failures)
 				}
 			}
 			if method == "remove_edge" {
-				if _, failures := p.homes("3", "remove_node"); len(failures) > 0 {
+				if _, failures := p.owners("3", "remove_node"); len(failures) > 0 {
 					t.Errorf("the node has something left: %v", failures)
 				}
 			}
@@ -264,12 +264,12 @@ func TestFaults(t *testing.T) {
 		// heal updates everything, as clients do sooner or later.
 		heal := func() {
 			for key, props := range nodes {
-				if _, failures := p.homes(key, "update_node", props); len(failures) > 0 {
+				if _, failures := p.owners(key, "update_node", props); len(failures) > 0 {
 					rt.Fatalf("updating node %s: %v", key, failures)
 				}
 			}
 			for _, e := range edges {
-				if _, failures := p.homes(e.from, "update_edge", e.id, e.wire); len(failures) > 0 {
+				if _, failures := p.owners(e.from, "update_edge", e.id, e.wire); len(failures) > 0 {
 					rt.Fatalf("updating edge %d of %s: %v", e.id, e.from, failures)
 				}
 			}
@@ -321,7 +321,7 @@ func TestFaults(t *testing.T) {
 					return
 				}
 				i := rapid.IntRange(0, len(edges)-1).Draw(rt, "edge")
-				if _, failures := p.homes(edges[i].from, "remove_edge", edges[i].id); len(failures) > 0 {
+				if _, failures := p.owners(edges[i].from, "remove_edge", edges[i].id); len(failures) > 0 {
 					rt.Fatalf("remove_edge: %v", failures)
 				}
 				edges = slices.Delete(edges, i, i+1)
@@ -332,7 +332,7 @@ func TestFaults(t *testing.T) {
 					return
 				}
 				fault()
-				_, failures := p.homes(key, "remove_node")
+				_, failures := p.owners(key, "remove_node")
 				p.faults(0, false)
 				if len(failures) > 0 {
 					rt.Fatalf("remove_node: %v", failures)
@@ -347,13 +347,13 @@ func TestFaults(t *testing.T) {
 			"lose": func(*rapid.T) {
 				p.nodes[rapid.IntRange(0, 2).Draw(rt, "server")].do("clear")
 				for key, props := range nodes {
-					node, failures := p.homes(key, "get_node")
+					node, failures := p.owners(key, "get_node")
 					if len(failures) > 0 || !cmp.Equal(node.(list)[0], value(props)) {
 						rt.Fatalf("node %s: %v, %v", key, node, failures)
 					}
 				}
 				for _, e := range edges {
-					if v, failures := p.homes(e.from, "get_edge", e.id); len(failures) > 0 || !cmp.Equal(v, value(e.wire)) {
+					if v, failures := p.owners(e.from, "get_edge", e.id); len(failures) > 0 || !cmp.Equal(v, value(e.wire)) {
 						rt.Fatalf("edge %d: %v, %v", e.id, v, failures)
 					}
 				}
@@ -366,16 +366,16 @@ func TestFaults(t *testing.T) {
 			},
 			"": func(*rapid.T) {
 				for key := range nodes {
-					for _, home := range ring(key)[:2] {
-						if !p.has(home, "get_node", key) {
-							rt.Fatalf("server %d has no node %s", home, key)
+					for _, owner := range ring(key)[:2] {
+						if !p.has(owner, "get_node", key) {
+							rt.Fatalf("server %d has no node %s", owner, key)
 						}
 					}
 				}
 				for _, e := range edges {
-					for _, home := range ring(e.from)[:2] {
-						if !p.has(home, "get_edge", e.from, e.id) {
-							rt.Fatalf("server %d has no edge %d", home, e.id)
+					for _, owner := range ring(e.from)[:2] {
+						if !p.has(owner, "get_edge", e.from, e.id) {
+							rt.Fatalf("server %d has no edge %d", owner, e.id)
 						}
 					}
 				}
@@ -393,7 +393,7 @@ func TestThirdServer(t *testing.T) {
 	}
 	p.nodes[0].do("create_edge", "3", edgeOf(nil, "3", "1"))
 	node := list{goldentest.Map{}, list{}, list{int64(4)}}
-	// Both homes of node 3, 0 and 1, are up: server 2 is none.
+	// Both owners of node 3, 0 and 1, are up: server 2 is none.
 	p.nodes[2].want(node, "get_node", "3")
 	p.nodes[2].fails("update_node", "update_node", "3", goldentest.Map{})
 	p.Fault = func(c goldentest.PeerCall) error {
@@ -435,10 +435,10 @@ func TestManyAtOnce(t *testing.T) {
 				if _, failure := p.nodes[ring(id)[0]].try("create_edge", id, edgeOf(nil, id, made[w][0])); failure != "" {
 					t.Errorf("create_edge: %s", failure)
 				}
-				if _, failures := p.homes(id, "update_node", goldentest.Map{{Key: "by", Value: fmt.Sprint(w)}}); len(failures) > 0 {
+				if _, failures := p.owners(id, "update_node", goldentest.Map{{Key: "by", Value: fmt.Sprint(w)}}); len(failures) > 0 {
 					t.Errorf("update_node: %v", failures)
 				}
-				p.homes(id, "remove_node") // it has an edge
+				p.owners(id, "remove_node") // it has an edge
 			}
 		})
 	}
@@ -451,10 +451,10 @@ func TestManyAtOnce(t *testing.T) {
 	}
 	for w := range made {
 		for _, id := range made[w] {
-			for _, home := range ring(id)[:2] {
-				v := p.nodes[home].do("get_node", id, true).(list)
+			for _, owner := range ring(id)[:2] {
+				v := p.nodes[owner].do("get_node", id, true).(list)
 				if p := v[0].(goldentest.Map); p.Get("by") != fmt.Sprint(w) || len(v[2].(list)) != 1 {
-					t.Errorf("node %s on server %d: %v", id, home, v)
+					t.Errorf("node %s on server %d: %v", id, owner, v)
 				}
 			}
 		}

@@ -25,11 +25,11 @@ type exactCluster struct {
 
 func newCluster(t testing.TB, n int) *exactCluster {
 	x := &exactCluster{Cluster: goldentest.NewCluster(t, New, "graph", exactSettings, n)}
-	x.Homes = func(key string) (homes []int) {
+	x.RingOrder = func(key string) (owners []int) {
 		for i := range n {
-			homes = append(homes, (int(crc32.ChecksumIEEE([]byte(key))>>8)+int(x.Ring.Load())+i)%n)
+			owners = append(owners, (int(crc32.ChecksumIEEE([]byte(key))>>8)+int(x.Ring.Load())+i)%n)
 		}
-		return homes
+		return owners
 	}
 	x.Fault = func(c goldentest.PeerCall) error {
 		if slices.Contains(x.down, c.To) {
@@ -47,7 +47,7 @@ func newCluster(t testing.TB, n int) *exactCluster {
 func (x *exactCluster) do(method string, args ...value) (result value) {
 	s, _ := service.Lookup("graph")
 	m, _ := s.Method(method)
-	running := slices.DeleteFunc(x.Homes(args[0].(string)), func(i int) bool { return slices.Contains(x.down, i) })
+	running := slices.DeleteFunc(x.RingOrder(args[0].(string)), func(i int) bool { return slices.Contains(x.down, i) })
 	for _, i := range running[:m.Copies] {
 		result = x.servers[i].do(method, args...)
 	}
@@ -73,7 +73,7 @@ func TestClusterIsExact(t *testing.T) {
 			g.check(t, x.servers[(down+1+r.IntN(3))%4], all)
 			x.down = nil
 			if r.IntN(3) == 0 {
-				if err := x.Return(down); err != nil {
+				if err := x.Rejoin(down); err != nil {
 					t.Fatal(err)
 				}
 			}
@@ -83,7 +83,7 @@ func TestClusterIsExact(t *testing.T) {
 		combined := goldentest.Build(t, New, exactSettings, env)
 		for i, e := range x.Engines {
 			goldentest.Load(t, combined, e.Pack(nil), engine.FromFile)
-			if !bytes.Equal(x.Repeat(t, i).Pack(nil), e.Pack(nil)) {
+			if !bytes.Equal(x.Replay(t, i).Pack(nil), e.Pack(nil)) {
 				t.Errorf("the journal of server %d leads to another model", i)
 			}
 		}
@@ -149,7 +149,7 @@ func TestClusterRemovesOnce(t *testing.T) {
 	id := x.do("create_edge", "ann", list{goldentest.Map{}, "ann", "bob"})
 	x.do("remove_edge", "ann", id)
 	x.do("remove_node", "ann")
-	for _, i := range x.Homes("ann")[:2] {
+	for _, i := range x.RingOrder("ann")[:2] {
 		x.servers[i].fails("there is no edge 1", "remove_edge", "ann", id)
 		x.servers[i].fails(`there is no node "ann"`, "remove_node", "ann")
 	}
@@ -193,13 +193,13 @@ func TestRecordsMove(t *testing.T) {
 	for i := range x.Engines {
 		m := x.member(i)
 		m.env.Peers = releasing{m.env.Peers}
-		if err := x.Return(i); err != nil {
+		if err := x.Rejoin(i); err != nil {
 			t.Fatal(err)
 		}
 	}
 	for n := range 60 {
 		name := fmt.Sprint(n)
-		for rank, i := range x.Homes(name) {
+		for rank, i := range x.RingOrder(name) {
 			if has := x.member(i).own.stored(recordKey{name: name}).live; has != (rank < replicas) {
 				t.Errorf("node %s on its server number %d: %v", name, rank, has)
 			}

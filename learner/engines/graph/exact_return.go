@@ -8,9 +8,9 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine/owning"
 )
 
-// Return implements engine.Returner. It restores two copies of all records: this server collects
+// Rejoin implements engine.Rejoiner. It restores two copies of all records: this server collects
 // those that it owns from all others. When all owners have done that, it drops the rest.
-func (m *member) Return(c *engine.Call) error {
+func (m *member) Rejoin(c *engine.Call) error {
 	others, err := engine.NewOthers[[]record](c.Context, m.env.Peers)
 	if err != nil {
 		return err

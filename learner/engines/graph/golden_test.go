@@ -17,9 +17,9 @@ func build(t testing.TB, cfg string, cluster bool) engine.Engine {
 	return goldentest.Build(t, New, cfg, goldentest.Env(cluster))
 }
 
-// recordedHomes are where the nodes of the recorded MIX lived. It was recorded with a
-// ring on which one server can be both homes of a node.
-func recordedHomes(_, key string) []int {
+// recordedOwners are where the nodes of the recorded MIX lived. It was recorded with a
+// ring on which one server can be both owners of a node.
+func recordedOwners(_, key string) []int {
 	switch key {
 	case "1", "2", "8":
 		return []int{0}
@@ -33,7 +33,7 @@ func recordedHomes(_, key string) []int {
 // The sums over scores may differ in the last bits.
 func TestGolden(t *testing.T) {
 	goldentest.Suite{
-		Factory: New, Folder: golden, Engine: "graph", Homes: recordedHomes,
+		Factory: New, Folder: golden, Engine: "graph", RingOrder: recordedOwners,
 		Tolerance: func(string) float64 { return 1e-13 },
 	}.Run(t)
 }

@@ -233,7 +233,7 @@ func decided(c *engine.Call, holds func() bool) bool {
 // handleClear deletes everything but the next id. In a cluster without a manifest, it first notes that
 // for servers that are away.
 func (g *Graph) handleClear(c *engine.Call) error {
-	if g.peers != nil && !c.Repeated() && !g.hasEpochs() {
+	if g.peers != nil && !c.Replaying() && !g.hasEpochs() {
 		c.Lock()
 		below, at := g.next, uint64(g.now().UnixNano())
 		c.Instead("put_nodes_here", noNumbers, appendNumbers(nil, below, at), noNumbers)

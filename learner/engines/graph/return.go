@@ -38,8 +38,8 @@ type received struct {
 	digests  map[uint64]uint64 // of its nodes
 }
 
-// Return implements engine.Returner.
-func (g *Graph) Return(c *engine.Call) error {
+// Rejoin implements engine.Rejoiner.
+func (g *Graph) Rejoin(c *engine.Call) error {
 	others, err := engine.NewOthers[received](c.Context, g.peers)
 	if err != nil {
 		return err

@@ -28,14 +28,14 @@ type moving struct {
 func newMoving(t testing.TB, n int) *moving {
 	t.Helper()
 	m := &moving{Cluster: goldentest.NewCluster(t, New, "graph", settings, n), away: map[int]bool{}}
-	m.Homes = func(key string) (homes []int) {
+	m.RingOrder = func(key string) (owners []int) {
 		id, _ := strconv.Atoi(key)
 		for i := range n {
 			if s := (id + i) % n; !m.away[s] {
-				homes = append(homes, s)
+				owners = append(owners, s)
 			}
 		}
-		return homes
+		return owners
 	}
 	m.Fault = func(c goldentest.PeerCall) error {
 		if m.away[c.From] || m.away[c.To] {
@@ -59,18 +59,18 @@ func (m *moving) back(t testing.TB, i int) {
 	delete(m.away, i)
 	m.Ring.Add(1)
 	for range 2 {
-		if err := m.Return(i); err != nil {
+		if err := m.Rejoin(i); err != nil {
 			t.Fatal(err)
 		}
 		m.Passed.Add(int64(ringDelay))
 	}
 }
 
-// do calls the homes of a key like a proxy, and returns the results and errors.
+// do calls the owners of a key like a proxy, and returns the results and errors.
 func (m *moving) do(key, method string, copies int, args ...value) (answers list, failures []string) {
 	m.Passed.Add(int64(time.Second))
-	for _, home := range m.Homes(key)[:copies] {
-		v, failure := m.nodes[home].try(method, args...)
+	for _, owner := range m.RingOrder(key)[:copies] {
+		v, failure := m.nodes[owner].try(method, args...)
 		if failure != "" {
 			failures = append(failures, failure)
 		} else {
@@ -170,7 +170,7 @@ func TestOutdatedSubstitute(t *testing.T) {
 	m.must(t, "3", "update_node", 2, "3", props("new"))
 	m.must(t, "3", "create_edge", 1, "3", edgeOf(nil, "3", "6")) // 7
 	delete(m.away, 0)
-	if err := m.Return(0); err != nil { // after which server 2 still has its copy
+	if err := m.Rejoin(0); err != nil { // after which server 2 still has its copy
 		t.Fatal(err)
 	}
 	m.must(t, "3", "remove_edge", 2, "3", int64(7))
@@ -200,13 +200,13 @@ func TestReturnToEmptyServers(t *testing.T) {
 	m.back(t, 0)
 	for id := range 6 {
 		key := fmt.Sprint(id + 1)
-		for _, home := range m.Homes(key)[:2] {
+		for _, owner := range m.RingOrder(key)[:2] {
 			want := goldentest.Map{}
 			if key == "3" {
 				want = props("new")
 			}
-			if got := m.nodes[home].do("get_node", key, true).(list)[0]; !cmp.Equal(got, value(want)) {
-				t.Errorf("node %s has %v on server %d, want %v", key, got, home, want)
+			if got := m.nodes[owner].do("get_node", key, true).(list)[0]; !cmp.Equal(got, value(want)) {
+				t.Errorf("node %s has %v on server %d, want %v", key, got, owner, want)
 			}
 		}
 	}
@@ -253,7 +253,7 @@ func TestReturnTakesFewCalls(t *testing.T) {
 	}
 	for i, e := range m.Engines {
 		for _, n := range all {
-			if slices.Contains(m.Homes(strconv.FormatUint(n.id, 10))[:2], i) {
+			if slices.Contains(m.RingOrder(strconv.FormatUint(n.id, 10))[:2], i) {
 				e.(*Graph).mergeNode(n)
 			}
 		}
@@ -270,7 +270,7 @@ func TestReturnTakesFewCalls(t *testing.T) {
 		return nil
 	}
 	delete(m.away, 0)
-	if err := m.Return(0); err != nil {
+	if err := m.Rejoin(0); err != nil {
 		t.Fatal(err)
 	}
 	want := map[string]int{"list_removed_here": 2, "list_nodes_here": 2, "get_nodes_here": 2}
@@ -333,7 +333,7 @@ func (p oldPeers) Call(ctx context.Context, to engine.Peer, method string, args 
 }
 
 // Servers leave and return in any order, and up to two are away at the same time. Once
-// all have returned, the homes of each node have what was acknowledged, and nothing that
+// all have returned, the owners of each node have what was acknowledged, and nothing that
 // was removed.
 func TestReturns(t *testing.T) {
 	outer := t
@@ -436,18 +436,18 @@ func TestReturns(t *testing.T) {
 					return
 				}
 				for id, want := range nodes {
-					for _, home := range m.Homes(id)[:2] {
-						v, failure := m.nodes[home].try("get_node", id, true)
+					for _, owner := range m.RingOrder(id)[:2] {
+						v, failure := m.nodes[owner].try("get_node", id, true)
 						if failure != "" || !want.unsure && !cmp.Equal(v.(list)[0], value(want.props)) {
-							t.Fatalf("server %d has node %s with %v, %s; want %v", home, id, v, failure, want.props)
+							t.Fatalf("server %d has node %s with %v, %s; want %v", owner, id, v, failure, want.props)
 						}
 					}
 				}
 				for id, want := range edges {
-					for _, home := range m.Homes(want.from)[:2] {
-						v, failure := m.nodes[home].try("get_edge", want.from, id, true)
+					for _, owner := range m.RingOrder(want.from)[:2] {
+						v, failure := m.nodes[owner].try("get_edge", want.from, id, true)
 						if failure != "" || !want.unsure && !cmp.Equal(v.(list)[0], value(want.props)) {
-							t.Fatalf("server %d has edge %d with %v, %s; want %v", home, id, v, failure, want.props)
+							t.Fatalf("server %d has edge %d with %v, %s; want %v", owner, id, v, failure, want.props)
 						}
 					}
 				}
@@ -460,7 +460,7 @@ func TestReturns(t *testing.T) {
 		})
 		// What returning servers have changed is recorded, too.
 		for i, e := range m.Engines {
-			again := m.Repeat(outer, i)
+			again := m.Replay(outer, i)
 			if !bytes.Equal(e.Pack(nil), again.Pack(nil)) || !bytes.Equal(engine.AppendState(nil, e), engine.AppendState(nil, again)) {
 				t.Fatalf("the changes of server %d lead to another model", i)
 			}

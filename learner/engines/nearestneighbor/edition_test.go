@@ -41,7 +41,7 @@ func TestRowsFindThemselves(t *testing.T) {
 		}
 		loaded := goldentest.Build(t, New, config, goldentest.Env(true))
 		goldentest.Load(t, loaded, c.Engines[0].Pack(nil), engine.FromFile)
-		copies := []goldentest.Caller{goldentest.InProcess(loaded), goldentest.InProcess(c.Repeat(t, 0))}
+		copies := []goldentest.Caller{goldentest.InProcess(loaded), goldentest.InProcess(c.Replay(t, 0))}
 		for i := 0; i < len(data); i += 7 {
 			params := append(append([]byte{0x92}, data[i]...), 10)
 			itself := mpack.AppendFloat64(mpack.AppendRaw([]byte{0x9a, 0x92}, fmt.Sprint(i)), 0)

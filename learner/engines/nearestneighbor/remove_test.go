@@ -39,7 +39,7 @@ func TestDeletedRowsAreGoneEverywhere(t *testing.T) {
 		set(2)
 		c.Mix()
 
-		for server, call := range []goldentest.Caller{c.Caller(0), c.Caller(1), c.Caller(2), goldentest.InProcess(c.Repeat(t, 0))} {
+		for server, call := range []goldentest.Caller{c.Caller(0), c.Caller(1), c.Caller(2), goldentest.InProcess(c.Replay(t, 0))} {
 			r := mpack.NewReader(ask(t, call, "neighbor_row_from_datum", append(place([]byte{0x92}, -1), 5)))
 			got := mpack.List(mpack.Decode(&r), func(d *mpack.Decoder) (id string) {
 				d.Tuple(&id, nil)

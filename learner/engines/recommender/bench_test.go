@@ -13,7 +13,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/service"
 )
 
-// bare calls a handler as the node does, again and again with one Call.
+// bare calls a handler as the server does, again and again with one Call.
 type bare struct {
 	handlers map[string]engine.Handler
 	model    sync.RWMutex

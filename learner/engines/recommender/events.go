@@ -45,7 +45,7 @@ func (m *model) learn(c *call) error {
 	}
 
 	quality := u.timeline.Learn(event, row)
-	if quality != nil && !c.Call.Repeated() {
+	if quality != nil && !c.Call.Replaying() {
 		u.quality.Add(quality.Model, quality.Popular)
 	}
 	u.shrink(budget)
@@ -55,7 +55,7 @@ func (m *model) learn(c *call) error {
 // isFresh returns the value for Event.Fresh. A replay may run on a peer's model, in which later events are normal, so the
 // journal has the result. It is the last value from outside, and is left out if it is false.
 func (u *users) isFresh(c *engine.Call, e timeline.Event) bool {
-	if u.env.Peers == nil || !c.Repeated() && !u.timeline.ArrivedInFuture(e) {
+	if u.env.Peers == nil || !c.Replaying() && !u.timeline.ArrivedInFuture(e) {
 		return false
 	}
 	_, err := c.Bytes(func() ([]byte, error) { return nil, nil })
@@ -99,7 +99,7 @@ func (r Recommender) getEvaluation(out []byte, c *call) ([]byte, error) {
 }
 
 // Quality implements engine.Evaluated.
-func (r Recommender) Quality() []engine.Figure {
+func (r Recommender) Quality() []engine.Metric {
 	if !r.hasItems() || !r.Model.users.evaluates {
 		return nil
 	}

@@ -77,7 +77,7 @@ func TestARepeatedDeliveryCountsOnce(t *testing.T) {
 
 func TestTwoOwnersCountAnEventOnce(t *testing.T) {
 	c := goldentest.NewCluster(t, New, "recommender", repeatsConfig, 3)
-	c.Homes = func(string) []int { return []int{0, 1} }
+	c.RingOrder = func(string) []int { return []int{0, 1} }
 	buy := func(nodes ...int) {
 		for _, i := range nodes {
 			shop{t, c.Caller(i)}.rate("ann", "tea 1")
@@ -88,16 +88,16 @@ func TestTwoOwnersCountAnEventOnce(t *testing.T) {
 		c.Mix()
 		for i, e := range c.Engines {
 			wantCounts(t, e, "ann", counts)
-			wantCounts(t, c.Repeat(t, i), "ann", counts)
+			wantCounts(t, c.Replay(t, i), "ann", counts)
 		}
 	}
 
 	buy(0, 1, 0, 1)
 
 	// A server that rejoins replays its journal on the model of a peer.
-	rejoined := c.Repeat(t, 1)
+	rejoined := c.Replay(t, 1)
 	goldentest.Load(t, rejoined, c.Engines[0].Pack(nil), engine.FromPeer)
-	c.RepeatOn(t, 1, rejoined)
+	c.ReplayOn(t, 1, rejoined)
 	wantCounts(t, rejoined, "ann", "[2]")
 	mixAndWant("[2]")
 
@@ -124,7 +124,7 @@ func TestTwoOwnersCountAnEventOnce(t *testing.T) {
 // The first owner's history has a time from the future, and reaches the second one by MIX.
 func TestEventsCountAfterAClockWasAhead(t *testing.T) {
 	c := goldentest.NewCluster(t, New, "recommender", repeatsConfig, 2)
-	c.Homes = func(string) []int { return []int{0, 1} }
+	c.RingOrder = func(string) []int { return []int{0, 1} }
 	c.Passed.Store(int64(24 * time.Hour))
 	shop{t, c.Caller(0)}.rate("ann", "tea 1")
 	c.Mix()
@@ -136,7 +136,7 @@ func TestEventsCountAfterAClockWasAhead(t *testing.T) {
 	wantCounts(t, c.Engines[1], "ann", "[3]")
 
 	c.Passed.Store(int64(48 * time.Hour))
-	wantCounts(t, c.Repeat(t, 1), "ann", "[3]")
+	wantCounts(t, c.Replay(t, 1), "ann", "[3]")
 }
 
 // Each user buys one of 30 products, and then its accessory.
@@ -167,7 +167,7 @@ func TestEvaluationBesidePopularity(t *testing.T) {
 // Only the first server has a limit. Every visitor brings a new item.
 func TestAllServersDropTheLeastRecentlyActiveUsers(t *testing.T) {
 	c := goldentest.NewCluster(t, New, "recommender", boundedConfig, 2)
-	c.Homes = func(string) []int { return []int{0, 1} }
+	c.RingOrder = func(string) []int { return []int{0, 1} }
 	c.Engines[0].(Recommender).Bound(1 << 20)
 	for visitor := range 1000 {
 		for i := range c.Engines {
@@ -187,7 +187,7 @@ func TestAllServersDropTheLeastRecentlyActiveUsers(t *testing.T) {
 	if names := limited.users().Features(); rows < 300 || rows > 500 || names > rows+200 {
 		t.Errorf("there are %d users and %d names of items", rows, names)
 	}
-	for i, e := range append(c.Engines, c.Repeat(t, 0)) {
+	for i, e := range append(c.Engines, c.Replay(t, 0)) {
 		s := shop{t, goldentest.InProcess(e)}
 		s.want("decode_row", `"regular"`, "issue0 1 issue1 1")
 		s.want("similar_row_from_datum", rated("home 1 page800. 1")+", 1", "visitor800. 1")

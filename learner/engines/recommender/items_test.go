@@ -161,7 +161,7 @@ func TestFilledInRatings(t *testing.T) {
 // A server that owns neither the user's row nor those of the neighbors answers like the owner.
 func TestAllServersRecommendAlike(t *testing.T) {
 	c := goldentest.NewCluster(t, New, "recommender", itemsConfig, 2)
-	c.Homes = func(string) []int { return []int{0} }
+	c.RingOrder = func(string) []int { return []int{0} }
 	owner, other, r := shop{t, c.Caller(0)}, shop{t, c.Caller(1)}, rand.New(rand.NewPCG(1, 1))
 	for range 3000 {
 		owner.rate(fmt.Sprint(r.IntN(50)), fmt.Sprint("i", r.IntN(200), " ", r.IntN(6)))

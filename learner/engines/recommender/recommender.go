@@ -22,7 +22,7 @@ import (
 // Recommender is the engine of the recommender service.
 type Recommender struct {
 	*vectors.Engine[*model]
-	*similar.Homes
+	*similar.OwnedRows
 	converter converter // the engine's, or items
 }
 
@@ -48,7 +48,7 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.Homes = similar.NewHomes(r.Model.Index, r.Model.Update, r.Model.Remove)
+	r.OwnedRows = similar.NewOwnedRows(r.Model.Index, r.Model.Update, r.Model.Remove)
 	return r, nil
 }
 

@@ -120,7 +120,7 @@ func TestDeletingAnItem(t *testing.T) {
 // Neither a MIX that is under way, later updates nor a replay bring a deleted item back.
 func TestDeletedItemsStayDeleted(t *testing.T) {
 	c := goldentest.NewCluster(t, New, "recommender", itemsConfig, 3)
-	c.Homes = func(string) []int { return []int{0, 1, 2} }
+	c.RingOrder = func(string) []int { return []int{0, 1, 2} }
 	nodes := []shop{{t, c.Caller(0)}, {t, c.Caller(1)}, {t, c.Caller(2)}}
 	rate := func(user, pairs string) {
 		c.Passed.Add(1)
@@ -139,7 +139,7 @@ func TestDeletedItemsStayDeleted(t *testing.T) {
 	c.Mix()
 	for i, s := range nodes {
 		s.want("recommend_from_id", `"new", 9`, "phone 0 case 0")
-		shop{t, goldentest.InProcess(c.Repeat(t, i))}.want("recommend_from_id", `"new", 9`, "phone 0 case 0")
+		shop{t, goldentest.InProcess(c.Replay(t, i))}.want("recommend_from_id", `"new", 9`, "phone 0 case 0")
 	}
 }
 
@@ -147,7 +147,7 @@ func TestDeletedItemsStayDeleted(t *testing.T) {
 func TestClearedUsersLeaveNoNames(t *testing.T) {
 	for _, others := range []baskets{{3, "phone case"}, {600, "phone case"}, {600, "case other# more# most#"}} { // no index, and both kinds
 		c := goldentest.NewCluster(t, New, "recommender", itemsConfig, 2)
-		c.Homes = func(string) []int { return []int{0} }
+		c.RingOrder = func(string) []int { return []int{0} }
 		alone := goldentest.Build(t, New, `{"edition": 3, "method": "items", "parameter": {"unlearner": "lru", "unlearner_parameter": {"max_size": 999}}}`, goldentest.Env(false))
 		for _, s := range []shop{{t, c.Caller(0)}, {t, goldentest.InProcess(alone)}} {
 			s.rate("secret-user", "case 2 secret-item 3 secret-return 1")

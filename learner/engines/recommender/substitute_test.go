@@ -46,7 +46,7 @@ func TestTheTimelineFindsTheSameUsersAsAnIndex(t *testing.T) {
 
 func TestRatingsKeepTheirPrecisionInMessagesAndModels(t *testing.T) {
 	c := goldentest.NewCluster(t, New, "recommender", itemsConfig, 3)
-	c.Homes = func(string) []int { return []int{0, 1} }
+	c.RingOrder = func(string) []int { return []int{0, 1} }
 	want := map[string]float64{}
 	for i := range 40 {
 		rating := 1 / float64(i+3)

@@ -96,7 +96,7 @@ func TestServersAgreeOnATimeline(t *testing.T) {
 			rateFilms(second, "late", 200)
 			c.Mix()
 
-			for _, e := range append(c.Engines, c.Repeat(t, 1)) {
+			for _, e := range append(c.Engines, c.Replay(t, 1)) {
 				wantProbabilities(t, e, wantTimeline)
 				if _, total := e.(Recommender).Coverage(); total != 400+events {
 					t.Errorf("a server has %d of %d users", total, 400+events)

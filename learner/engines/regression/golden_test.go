@@ -46,9 +46,9 @@ func TestGolden(t *testing.T) {
 		Skip: func(name string) bool { return name == rounded },
 		// Recorded rows have no owner.
 		Named: []string{"", ""},
-		Repeat: func(t *testing.T, e engine.Engine, outcome []byte) {
+		Replay: func(t *testing.T, e engine.Engine, outcome []byte) {
 			if m, ok := e.(Regression).Model.(*neighbors); ok {
-				instancestest.Repeat(t, m.vectors, outcome)
+				instancestest.Replay(t, m.vectors, outcome)
 			}
 		},
 	}.Run(t)

@@ -23,7 +23,7 @@ type linearModel struct {
 var label = []byte("+")
 
 func newLinear(r *rule, s settings, env engine.Env) *linearModel {
-	o := linear.Options{Shared: env.Cluster, Foreign: env.Foreign, Variance: r.variances}
+	o := linear.Options{Shared: env.Cluster, CompatibilityMode: env.CompatibilityMode, Variance: r.variances}
 	if r.rated {
 		// The perceptron does not limit its steps. After a larger one, the answers
 		// would be lost in rounding.

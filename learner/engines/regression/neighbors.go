@@ -36,7 +36,7 @@ func newNeighbors(vectors *instances.Instances, s vote, env engine.Env) *neighbo
 	n.Parts = vectors.Model(n.targets)
 	vectors.OnEvict(func(id []byte) { n.targets.Remove(id) })
 	if vectors.Limited() {
-		// Other nodes may send more targets than there is room for vectors.
+		// Other servers may send more targets than there is room for vectors.
 		n.targets.Admit = vectors.Has
 	}
 	return n

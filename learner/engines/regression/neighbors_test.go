@@ -59,7 +59,7 @@ func TestUnlearning(t *testing.T) {
 }
 
 // Every vector has its target, and there are no targets without a vector, even
-// if nodes evict vectors while they share.
+// if servers evict vectors while they share.
 func TestTargetsFollowVectors(t *testing.T) {
 	var engines []engine.Engine
 	for i := range 2 {
@@ -93,7 +93,7 @@ func TestTargetsFollowVectors(t *testing.T) {
 	}
 }
 
-// After a mix, all nodes use all learned data.
+// After a mix, all servers use all learned data.
 func TestNeighborsMix(t *testing.T) {
 	for _, method := range []string{"lsh", "minhash", "euclid_lsh", "cosine", "euclidean"} {
 		var engines []engine.Engine

@@ -186,7 +186,7 @@ func (e Regression) learnLater(out []byte, target float64, stored []byte, d *dat
 	if err := e.train(target, d, v, s, true); err != nil {
 		return nil, err
 	}
-	if e.quality != nil && !v.Call.Repeated() {
+	if e.quality != nil && !v.Call.Replaying() {
 		e.quality.Learned(nil, target)
 	}
 	return mpack.AppendFloat64(out, target-x.Value), nil
@@ -217,7 +217,7 @@ func (e Regression) NewEpoch() { e.quality.Restart() }
 var _ engine.Evaluated = Regression{}
 
 // Quality implements engine.Evaluated.
-func (e Regression) Quality() []engine.Figure { return e.quality.Quality() }
+func (e Regression) Quality() []engine.Metric { return e.quality.Quality() }
 
 // Status implements engine.Engine. Unlike other engines, the original's
 // regression does not report the converter's weights.

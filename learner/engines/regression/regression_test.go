@@ -155,7 +155,7 @@ func (m *naive) train(y float64, d *datum.Datum) {
 }
 
 // After learning any data in any order, with and without mixes of a single
-// node, estimates follow the formulas.
+// server, estimates follow the formulas.
 func TestEqualsNaive(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		method := rapid.SampledFrom([]string{"PA", "PA1", "PA2", "CW", "AROW", "NHERD"}).Draw(rt, "method")

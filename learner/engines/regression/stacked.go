@@ -211,7 +211,7 @@ func (e *stackedEngine) clear() (bool, error) {
 func (e *stackedEngine) NewEpoch() { e.quality.Restart() }
 
 // Quality implements engine.Evaluated.
-func (e *stackedEngine) Quality() []engine.Figure { return e.quality.Quality() }
+func (e *stackedEngine) Quality() []engine.Metric { return e.quality.Quality() }
 
 // Bound makes the model stay within some bytes, and returns the function that reports why it cannot.
 func (e *stackedEngine) Bound(bytes uint64) (overflow func() error) {

@@ -211,7 +211,7 @@ func TestSpread(t *testing.T) {
 	}
 }
 
-// Two nodes learn independently and mix: weights become the average, and both
+// Two servers learn independently and mix: weights become the average, and both
 // give the same results.
 func TestWorkedMix(t *testing.T) {
 	a, b := build(t, workedConfig("AROW"), true), build(t, workedConfig("AROW"), true)

@@ -100,10 +100,10 @@ func (s *perKey) record(c *engine.Call, replaced copyList) {
 
 // epoch returns that of the model, which is locked.
 func (s *perKey) epoch() uint64 {
-	if s.env.Clears == nil {
+	if s.env.Epoch == nil {
 		return 0
 	}
-	return s.env.Clears()
+	return s.env.Epoch()
 }
 
 // listOthers gets the digests of the keys in one of several parts.

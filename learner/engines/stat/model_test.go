@@ -143,7 +143,7 @@ func TestLoadReplaces(t *testing.T) {
 	}
 }
 
-// A node that joins takes over what all nodes share, not a peer's window.
+// A server that joins takes over what all servers share, not a peer's window.
 func TestJoin(t *testing.T) {
 	const cfg = `{"window_size": 4}`
 	peer, n := newNode(t, cfg), newNode(t, cfg)

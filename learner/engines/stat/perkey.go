@@ -96,7 +96,7 @@ func (s *perKey) push(c *engine.Call) error {
 	c.Acquire()
 	w := s.windows[string(key)]
 	if w == nil && !s.hasRoom(tag) {
-		if !c.Repeated() {
+		if !c.Replaying() {
 			s.refused++
 		}
 		return fmt.Errorf("%w %.100q: this server has %d keys, and max_keys is %d; "+
@@ -130,7 +130,7 @@ func (s *perKey) push(c *engine.Call) error {
 func (s *perKey) tagOf(c *engine.Call, method string, declared []byte) (tag updateid.Tag, tagged bool) {
 	surplus := c.Args.Rest()
 	tag, tagged = updateid.Read(surplus)
-	if tagged || c.Repeated() || owning.Doubled(s.env.Peers) == nil {
+	if tagged || c.Replaying() || owning.Doubled(s.env.Peers) == nil {
 		return tag, tagged
 	}
 

@@ -1,6 +1,6 @@
 // Package stat keeps the latest values of keys and computes statistics for each
 // key, such as the mean, quantiles and moments. In edition 2, each key has its
-// own window; in edition 1, all share one. Nodes share the entropy, which shows
+// own window; in edition 1, all share one. Servers share the entropy, which shows
 // how evenly the values are distributed over the keys.
 package stat
 
@@ -19,7 +19,7 @@ import (
 type Stat struct {
 	env      engine.Env
 	window   *window
-	shared   spread // the sum over all nodes; zero before the first MIX
+	shared   spread // the sum over all servers; zero before the first MIX
 	mixables []engine.Mixable
 }
 
@@ -157,7 +157,7 @@ func (s *Stat) clear() (bool, error) {
 // Status implements engine.Engine.
 func (s *Stat) Status(set func(key, value string)) { set("storage", "stat") }
 
-// Mixables implements engine.Engine. A diff has the node's complete sums [Σ n ln n, Σ n], where n is the
+// Mixables implements engine.Engine. A diff has the server's complete sums [Σ n ln n, Σ n], where n is the
 // number of a key's values. MIX adds them up, and the entropy is ln Σn − (Σ n ln n) / Σn.
 func (s *Stat) Mixables() []engine.Mixable { return s.mixables }
 
@@ -170,7 +170,7 @@ type spread struct {
 
 func (s spread) entropy() float64 { return math.Log(s.n) - s.e/s.n }
 
-// sharing returns the mixables that add up the own spreads of all nodes.
+// sharing returns the mixables that add up the own spreads of all servers.
 func sharing(own func() spread, all *spread) []engine.Mixable {
 	return []engine.Mixable{engine.Whole[spread]{
 		Get:    own,

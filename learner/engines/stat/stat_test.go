@@ -13,7 +13,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// node is an engine under test, with a way to call it.
+// server is an engine under test, with a way to call it.
 type node struct {
 	engine.Engine
 	t    testing.TB
@@ -169,7 +169,7 @@ func TestStatus(t *testing.T) {
 	}
 }
 
-// Nodes only share the distribution of values over keys.
+// Servers only share the distribution of values over keys.
 func TestMix(t *testing.T) {
 	const cfg = `{"window_size": 10}`
 	a, b := newNode(t, cfg), newNode(t, cfg)
@@ -204,7 +204,7 @@ func TestMix(t *testing.T) {
 	if e := a.ask("entropy", ""); !near(e, want) {
 		t.Errorf("entropy %v, want %v", e, want)
 	}
-	// Cleared nodes are empty, before the next MIX and after it.
+	// Cleared servers are empty, before the next MIX and after it.
 	for range 2 {
 		if _, err := a.try("clear"); err != nil {
 			t.Fatal(err)

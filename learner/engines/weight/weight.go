@@ -37,7 +37,7 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 	if err != nil {
 		return nil, err
 	}
-	c.Weights().CountOccurrences(env.Foreign)
+	c.Weights().CountOccurrences(env.CompatibilityMode)
 	return &Weight{converter: c, mixables: []engine.Mixable{c.State()}, counts: options.Edition > edition.First}, nil
 }
 

@@ -173,8 +173,8 @@ func TestConfig(t *testing.T) {
 	}
 }
 
-// Nodes that have mixed weigh by the documents of all of them, as one node
-// that has seen them all would, whichever node saw what.
+// Servers that have mixed weigh by the documents of all of them, as one server
+// that has seen them all would, whichever server saw what.
 func TestMixIsOneNode(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		words := rapid.StringMatching(`([a-e] ){1,5}`)
@@ -204,7 +204,7 @@ func TestMixIsOneNode(t *testing.T) {
 	})
 }
 
-// A joining node drops what the peer has not mixed; a file has it all.
+// A joining server drops what the peer has not mixed; a file has it all.
 func TestUnmixedOfPeer(t *testing.T) {
 	peer := build(t, idfConfig)
 	ask(t, peer, "update", text("k", "a"))

@@ -44,7 +44,7 @@ func (t *Table) Requeue() {
 // NewFold implements engine.Mixable.
 func (t *Table) NewFold() engine.Fold { return shared.NewFold(summaries) }
 
-// Put implements engine.Mixable. If the nodes together have too many columns, all keep the same
+// Put implements engine.Mixable. If the servers together have too many columns, all keep the same
 // ones: those that they had in common, and the first in the diff.
 func (t *Table) Put(r *mpack.Reader) (ok bool, err error) {
 	t.mu.Lock()

@@ -11,7 +11,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// summary is what a node, or several, have learned about a column.
+// summary is what a server, or several, have learned about a column.
 type summary struct {
 	frequent frequent
 	tally
@@ -70,7 +70,7 @@ func (e *extent) merge(b extent) {
 // of returns the number of values of a kind.
 func (t *tally) of(kind cell.Kind) uint64 { return t.kinds[kind-cell.Number] }
 
-// kind returns the most frequent kind of values, so that all nodes agree after a MIX.
+// kind returns the most frequent kind of values, so that all servers agree after a MIX.
 func (t *tally) kind() cell.Kind {
 	best, most := cell.Unknown, uint64(0)
 	for i, n := range t.kinds {

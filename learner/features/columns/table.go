@@ -4,7 +4,7 @@
 // A column has the kind that the configuration declares. In other columns, each value has the
 // kind that it looks like: "3.5" is a number, "2024-05-01" a time. Their kind is that of most
 // values, and decides only where a value's form leaves room, as for a number among times. What
-// is known about a column is a summary that nodes merge by MIX.
+// is known about a column is a summary that servers merge by MIX.
 package columns
 
 import (

@@ -111,7 +111,7 @@ func mix(t *testing.T, tables ...*Table) {
 	}
 }
 
-// Nodes that meet a key differently agree after a MIX, and so does one that loads their model.
+// Servers that meet a key differently agree after a MIX, and so does one that loads their model.
 func TestNodesAgree(t *testing.T) {
 	a, b, loaded, r := NewLiteral(nil), NewLiteral(nil), NewLiteral(nil), rand.New(rand.NewPCG(1, 2))
 	for range 200 {

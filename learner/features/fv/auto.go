@@ -140,7 +140,7 @@ func (w *WeightManager) frequencies(v *Vector, l *lookups, update bool) (data fl
 		}
 		l.numbers[i] = 0
 		if ok {
-			l.numbers[i] = min(w.features.frequency(id), data) // other nodes may send anything
+			l.numbers[i] = min(w.features.frequency(id), data) // other servers may send anything
 		}
 	}
 	return data

@@ -6,7 +6,7 @@
 //
 // The key of a feature shows where it comes from: "text$word@space#tf/idf" is
 // the token "word" of the value "text", split by the type "space", counted
-// (tf) and weighted by idf. Other nodes and clients in other languages
+// (tf) and weighted by idf. Other servers and clients in other languages
 // identify features by these keys, so their spelling and order are part of the
 // protocol.
 package fv
@@ -187,7 +187,7 @@ func (c *Converter) convert(d *datum.Datum, v *Vector, update, sorted bool) erro
 	// the rounding of BM25's sums.
 	s.unordered = sorted && len(c.combinations) == 0 && !c.bm25
 	s.tokens.call = v.Call
-	update = update && !v.trial
+	update = update && !v.probe
 	fill := c.fill
 	if fill == nil {
 		fill = c.fillRules

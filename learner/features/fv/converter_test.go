@@ -168,7 +168,7 @@ func TestDuplicatePairs(t *testing.T) {
 	three := feature{"k$a@space#tf/bm25", -1.0986122886681098}
 	update(t, c, texts("k", "a", "k", "a", "k", "a"), three, three, three)
 
-	// With nodes of the original, each occurrence counts.
+	// With servers of the original, each occurrence counts.
 	c = mustNew(t, idf1)
 	c.Weights().CountOccurrences(true)
 	update(t, c, texts("k", "a", "k", "a"),

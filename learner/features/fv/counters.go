@@ -9,8 +9,8 @@ import (
 )
 
 // counters stores a count for each key, in parts as in package shared: the
-// common part is the sum of all nodes; own and sent parts are the diff, which
-// this node has counted since the last MIX.
+// common part is the sum of all servers; own and sent parts are the diff, which
+// this server has counted since the last MIX.
 type counters struct {
 	keys    keyTable
 	list    []counter // by id in keys
@@ -103,7 +103,7 @@ func (t *counters) total(key []byte, hash uint32) float64 {
 
 // frequency returns the count of an id for computing weights: the integer part
 // of the diff plus that of the common count. It is not negative, whatever other
-// nodes have sent.
+// servers have sent.
 func (t *counters) frequency(id uint32) float64 {
 	c := &t.list[id]
 	return max(0, math.Trunc(c.own+c.sent)+math.Trunc(c.common))

@@ -88,7 +88,7 @@ func (c *Converter) read(d *datum.Datum, v *Vector, s *scratch, update bool) err
 	if err := c.columns.Read(d, &s.row); err != nil {
 		return err
 	}
-	if c.options.Predicts && !update && !v.trial {
+	if c.options.Predicts && !update && !v.probe {
 		s.row.DropUnknown()
 		v.unknown = len(s.row.Cells) == 0 && s.row.Data > 0
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// Frequencies that other nodes send cannot make weights infinite.
+// Frequencies that other servers send cannot make weights infinite.
 func TestForeignFrequencies(t *testing.T) {
 	const key = "k$a@space#tf/idf"
 	for _, frequency := range []float64{-1, -3, -1e300, 1e300, math.NaN(), math.Inf(1), math.Inf(-1)} {

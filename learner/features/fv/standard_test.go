@@ -91,7 +91,7 @@ func TestStandardLayout(t *testing.T) {
 	}
 }
 
-// Two nodes have after a MIX what one would have, and so does one that loads
+// Two servers have after a MIX what one would have, and so does one that loads
 // their model.
 func TestStandardizingState(t *testing.T) {
 	for name, converter := range standardizing {

@@ -23,7 +23,7 @@ type Vector struct {
 	zero     bool // see Zero
 	unknown  bool // see Unknown
 	partial  bool // see Partial
-	trial    bool // converters do not count the features
+	probe    bool // converters do not count the features
 
 	// reserved features and bytes of keys count against the limits, so that a
 	// converter can set lower ones.
@@ -68,14 +68,14 @@ const (
 	keptFeatures = 1 << 18
 )
 
-// NewTrial returns a vector for finding out whether a datum can be converted:
+// NewProbe returns a vector for finding out whether a datum can be converted:
 // converters do not count its features, not even for training.
-func NewTrial() *Vector { return &Vector{trial: true} }
+func NewProbe() *Vector { return &Vector{probe: true} }
 
 // Reset empties the vector and keeps its memory, unless that is unusually large.
 func (v *Vector) Reset() {
 	if max(cap(v.keys), cap(v.inputKeys)) > keptKeyBytes || cap(v.features) > keptFeatures {
-		*v = Vector{Call: v.Call, trial: v.trial, reserved: v.reserved, reservedBytes: v.reservedBytes}
+		*v = Vector{Call: v.Call, probe: v.probe, reserved: v.reserved, reservedBytes: v.reservedBytes}
 		return
 	}
 	v.keys, v.features, v.full, v.merged, v.dense, v.zero = v.keys[:0], v.features[:0], false, false, false, false

@@ -9,7 +9,7 @@ import (
 
 // WeightManager counts the documents that contain each feature, and the lengths
 // of documents, for idf and BM25 weights. Counts since the last MIX (the diff)
-// are separate from those that all nodes share (the common ones). It is safe
+// are separate from those that all servers share (the common ones). It is safe
 // for concurrent use.
 type WeightManager struct {
 	mu      sync.RWMutex

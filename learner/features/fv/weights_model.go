@@ -48,7 +48,7 @@ func appendMap(b []byte, m map[string]float64) []byte {
 }
 
 // Unpack decodes a model without changing the current one, which commit
-// replaces. With dropUnmixed, it drops the model's diff, because the node that
+// replaces. With dropUnmixed, it drops the model's diff, because the server that
 // sent the model will share that itself at the next MIX.
 func (w *WeightManager) Unpack(r *mpack.Reader, dropUnmixed bool) (commit func(), err error) {
 	var m WeightManager

@@ -153,7 +153,7 @@ func TestModelRoundTrip(t *testing.T) {
 }
 
 // TestWeightsBeforeAndAfterPut follows the weights of one document while the
-// counts of another node arrive.
+// counts of another server arrive.
 func TestWeightsBeforeAndAfterPut(t *testing.T) {
 	c := mustNew(t, `{
 		"string_rules": [
@@ -295,7 +295,7 @@ func TestStatus(t *testing.T) {
 	}
 }
 
-// TestFoldCommutes: what nodes learned adds up to the same, whatever the order
+// TestFoldCommutes: what servers learned adds up to the same, whatever the order
 // in which it is folded.
 func TestFoldCommutes(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {

@@ -112,7 +112,7 @@ func (m Moments) Spread() (mean, deviation float64) {
 	return all.mean, all.deviation()
 }
 
-// Table returns an empty table of moments that nodes share.
+// Table returns an empty table of moments that servers share.
 func Table() *shared.Table[Moments] {
 	return shared.New(shared.Kind[Moments]{Merge: Merge, Append: Append, Read: Read})
 }

@@ -50,7 +50,7 @@ func teach(t *Thresholds, seed uint64, n int) {
 
 var roughly = cmpopts.EquateApprox(1e-4, 1e-6)
 
-// Each row has the figures of the weighted answers with at least its probability.
+// Each row has the metrics of the weighted answers with at least its probability.
 func TestTableCountsAnswers(t *testing.T) {
 	for _, labels := range []int{2, 3, 6} {
 		type example struct {

@@ -1,6 +1,6 @@
 // Package evaluation measures how good a model is while it learns: every
 // example is predicted before it is learned. It reads the setting, and merges
-// the results of several servers. Package prequential keeps the figures.
+// the results of several servers. Package prequential keeps the metrics.
 package evaluation
 
 import (

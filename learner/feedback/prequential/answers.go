@@ -281,19 +281,19 @@ func (a *Answers) report() *result {
 	return r
 }
 
-// Quality returns the figures for engine.Evaluated.
-func (a *Answers) Quality() []engine.Figure {
+// Quality returns the metrics for engine.Evaluated.
+func (a *Answers) Quality() []engine.Metric {
 	if a == nil {
 		return nil
 	}
-	all := append(a.quality(), engine.Figure{Name: "label_shifts", Value: float64(a.shifts)})
+	all := append(a.quality(), engine.Metric{Name: "label_shifts", Value: float64(a.shifts)})
 	var s sums
 	for v := range a.latest.last(a.recentWindow()) {
 		s.add(v.sums())
 	}
 	if s.examples > 0 {
-		all = append(all, engine.Figure{Name: "accuracy", Value: s.mean(s.first)},
-			engine.Figure{Name: "log_loss", Value: s.mean(s.second)})
+		all = append(all, engine.Metric{Name: "accuracy", Value: s.mean(s.first)},
+			engine.Metric{Name: "log_loss", Value: s.mean(s.second)})
 	}
 	return all
 }

@@ -14,7 +14,7 @@ const (
 	predictors
 )
 
-// baselines compares a model with the trivial predictors, and says on how many answers its figures rest.
+// baselines compares a model with the trivial predictors, and says on how many answers its metrics rest.
 type baselines struct {
 	// compared counts the examples that all predictors have answered. For each predictor, first and second have
 	// the same terms as in the type sums, but only for these examples, so that their means are comparable.

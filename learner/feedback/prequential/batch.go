@@ -116,7 +116,7 @@ func (b *Batch) advance() (recorded, watched *stratum) {
 // evaluate them while it learns. b is that batch, or nil. The journal records the result: a replay has only
 // parts of the call, whose evaluation would be too good.
 func Batched(call *engine.Call, b *Batch) bool {
-	if b == nil && !call.Repeated() {
+	if b == nil && !call.Replaying() {
 		return false
 	}
 

@@ -46,7 +46,7 @@ func TestSample(t *testing.T) {
 	if got := r.many.baselines.sampleSize(); got != 100 {
 		t.Errorf("the sample size is %v", got)
 	}
-	if want := (engine.Figure{Name: "accuracy", Value: r.many.mean(r.many.first)}); !slices.Contains(a.Quality(), want) {
+	if want := (engine.Metric{Name: "accuracy", Value: r.many.mean(r.many.first)}); !slices.Contains(a.Quality(), want) {
 		t.Errorf("the metrics are %v, want %v", a.Quality(), want)
 	}
 	clock.at = clock.at.Add(2 * time.Second)
@@ -82,7 +82,7 @@ func TestMergeCalibration(t *testing.T) {
 	}
 }
 
-// A server of an earlier release counts in all figures but the comparison.
+// A server of an earlier release counts in all metrics but the comparison.
 func TestMergeBaselines(t *testing.T) {
 	server := func(extended bool, targets ...float64) []byte {
 		v := NewValues(newClock().env())

@@ -189,7 +189,7 @@ func TestMergeKinds(t *testing.T) {
 	}
 }
 
-// Numbers that are not finite or enormous do not make any figure unusable.
+// Numbers that are not finite or enormous do not make any metric unusable.
 func TestHostileNumbers(t *testing.T) {
 	c := newClock()
 	v, r, a := NewValues(c.env()), NewRewards(c.env()), NewAnswers(c.env())
@@ -207,8 +207,8 @@ func TestHostileNumbers(t *testing.T) {
 			r.Add(Pull{Reward: x})
 		}
 	}
-	for _, figures := range [][]engine.Figure{v.Quality(), r.Quality(), a.Quality()} {
-		for _, f := range figures {
+	for _, metrics := range [][]engine.Metric{v.Quality(), r.Quality(), a.Quality()} {
+		for _, f := range metrics {
 			if math.IsNaN(f.Value) || math.IsInf(f.Value, 0) {
 				t.Errorf("%s is %v", f.Name, f.Value)
 			}

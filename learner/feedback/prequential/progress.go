@@ -157,7 +157,7 @@ func (p *progress) detect(badness float64) *change {
 }
 
 // warn logs a drift within some of the latest examples, but not more often than once a second.
-func (p *progress) warn(latest int, format string, figures ...any) {
+func (p *progress) warn(latest int, format string, metrics ...any) {
 	at := p.now()
 	if at.Sub(p.warned).Abs() < time.Second {
 		return
@@ -165,7 +165,7 @@ func (p *progress) warn(latest int, format string, figures ...any) {
 	p.warned = at
 
 	// The detector knows only roughly where the change has begun.
-	p.warnSince(p.curve.when(uint64(latest/2), at), fmt.Sprintf(format, figures...))
+	p.warnSince(p.curve.when(uint64(latest/2), at), fmt.Sprintf(format, metrics...))
 }
 
 // warnSince logs a change, with the last version before it began.
@@ -215,9 +215,9 @@ func (k kind) handler(on bool, e reporter) engine.Handler {
 // would otherwise rest on a handful of answers, which is too noisy for alerts.
 func (p *progress) recentWindow() int { return min(few*p.weight, many) }
 
-// quality returns the figures that all engines have.
-func (p *progress) quality() []engine.Figure {
-	return []engine.Figure{
+// quality returns the metrics that all engines have.
+func (p *progress) quality() []engine.Metric {
+	return []engine.Metric{
 		{Name: "evaluated", Value: float64(p.total.examples)},
 		{Name: "drifts", Value: float64(p.drifts)},
 	}

@@ -49,13 +49,13 @@ func (r *Rankings) Respond(b []byte, args mpack.Reader) []byte {
 	return r.respond(b, args, r.Append(nil), r.appendLatest)
 }
 
-// Quality returns the figures for engine.Evaluated.
-func (r *Rankings) Quality() []engine.Figure {
+// Quality returns the metrics for engine.Evaluated.
+func (r *Rankings) Quality() []engine.Metric {
 	all := r.quality()
 	if p := r.last(few); p.examples > 0 {
 		all = append(all,
-			engine.Figure{Name: "ndcg", Value: p.mean(p.first)},
-			engine.Figure{Name: "popularity_ndcg", Value: p.mean(p.second)})
+			engine.Metric{Name: "ndcg", Value: p.mean(p.first)},
+			engine.Metric{Name: "popularity_ndcg", Value: p.mean(p.second)})
 	}
 	return all
 }

@@ -118,14 +118,14 @@ func (r *Rewards) Respond(b []byte, args mpack.Reader) []byte {
 // Handler returns the handler of get_evaluation.
 func (r *Rewards) Handler() engine.Handler { return rewards.handler(r != nil, r) }
 
-// Quality returns the figures for engine.Evaluated.
-func (r *Rewards) Quality() []engine.Figure {
+// Quality returns the metrics for engine.Evaluated.
+func (r *Rewards) Quality() []engine.Metric {
 	if r == nil {
 		return nil
 	}
 	all := r.quality()
 	if s := r.last(few); s.examples > 0 {
-		all = append(all, engine.Figure{Name: "mean_reward", Value: s.mean(s.first)})
+		all = append(all, engine.Metric{Name: "mean_reward", Value: s.mean(s.first)})
 	}
 	return all
 }

@@ -218,15 +218,15 @@ func (v *Values) window(n int) part {
 	return p
 }
 
-// Quality returns the figures for engine.Evaluated.
-func (v *Values) Quality() []engine.Figure {
+// Quality returns the metrics for engine.Evaluated.
+func (v *Values) Quality() []engine.Metric {
 	if v == nil {
 		return nil
 	}
 	all := v.quality()
 	if s := v.last(v.recentWindow()); !s.blank() {
-		all = append(all, engine.Figure{Name: "mae", Value: s.mean(s.first)},
-			engine.Figure{Name: "rmse", Value: math.Sqrt(s.mean(s.second))})
+		all = append(all, engine.Metric{Name: "mae", Value: s.mean(s.first)},
+			engine.Metric{Name: "rmse", Value: math.Sqrt(s.mean(s.second))})
 	}
 	return all
 }

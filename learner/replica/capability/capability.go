@@ -1,4 +1,4 @@
-// Package capability finds out what an engine can do beyond engine.Engine, so that a node needs no type assertions.
+// Package capability finds out what an engine can do beyond engine.Engine, so that a server needs no type assertions.
 package capability
 
 import (
@@ -9,7 +9,7 @@ import (
 )
 
 // Set has the optional interfaces of one engine. A field is nil or false if the engine lacks that capability, so the zero
-// value is that of a node without an engine.
+// value is that of a server without an engine.
 type Set struct {
 	Bounded   bounded.Engine
 	Collector engine.Collector

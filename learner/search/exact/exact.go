@@ -82,7 +82,7 @@ func (x *Index) Set(id []byte, q *signature.Query) error {
 // SetUnlearner implements similar.Rows.
 func (x *Index) SetUnlearner(u unlearner.Unlearner) { x.table.Admit = u.Touch }
 
-// OnRemove sets a function to call for each row that another node has removed.
+// OnRemove sets a function to call for each row that another server has removed.
 func (x *Index) OnRemove(removed func(id []byte)) { x.table.Removed = removed }
 
 // Scale implements similar.Rows.

@@ -113,8 +113,8 @@ func (x *Index) content() string {
 	return strings.Join(list, "\n")
 }
 
-// After two MIXes without changes, all nodes have the same rows. If no two nodes have
-// changed the same row, they are those of a single node.
+// After two MIXes without changes, all servers have the same rows. If no two servers have
+// changed the same row, they are those of a single server.
 func TestMix(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		method := rapid.SampledFrom([]string{"euclid", "cosine"}).Draw(t, "method")
@@ -177,7 +177,7 @@ func TestMix(t *testing.T) {
 	})
 }
 
-// Whatever a node or a file contains, it is refused or can be used.
+// Whatever a server or a file contains, it is refused or can be used.
 func FuzzPut(f *testing.F) {
 	for i, method := range []string{"euclid", "cosine"} {
 		x := node(method, "a")
@@ -221,8 +221,8 @@ func FuzzPut(f *testing.F) {
 	})
 }
 
-// Three nodes that have each received a third of the rows find as many of the nearest
-// ones as a node that has received all of them.
+// Three servers that have each received a third of the rows find as many of the nearest
+// ones as a server that has received all of them.
 func TestShare(t *testing.T) {
 	need.CI(t)
 	need.Sequential(t)

@@ -33,7 +33,7 @@ var methods = map[string]method{"lsh": lsh, "minhash": minhash, "euclid_lsh": eu
 //	cache_size  optional, not for minhash; minimum number of features whose
 //	            random directions are cached
 //
-// owner identifies the rows of this node, so that nodes can share them. Errors
+// owner identifies the rows of this server, so that servers can share them. Errors
 // are those of package config.
 func New(name string, parameter *config.Value, path, owner string) (*Index, error) {
 	m, ok := methods[name]

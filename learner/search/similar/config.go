@@ -133,7 +133,7 @@ func readInvertedEuclid(o *config.Reader, env engine.Env) func(x *Index) error {
 		metric = inverted.EuclideanInCommon
 	}
 	return func(x *Index) error {
-		x.Rows, x.merges = inverted.New(metric).KeepZeros(!env.Foreign), true
+		x.Rows, x.merges = inverted.New(metric).KeepZeros(!env.CompatibilityMode), true
 		return nil
 	}
 }

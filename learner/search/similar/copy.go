@@ -9,7 +9,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// rowCopy has the original features of a row on one node. Times are as in package sparse.
+// rowCopy has the original features of a row on one server. Times are as in package sparse.
 type rowCopy struct {
 	id      []byte
 	removed uint64 // when the row was last removed
@@ -25,7 +25,7 @@ type value struct {
 // noFeature is the feature of the only value in the copy of a row that exists, but has no features.
 const noFeature = ""
 
-// copyOf returns this node's copy of a row. It has no values if there is none.
+// copyOf returns this server's copy of a row. It has no values if there is none.
 func (x *Index) copyOf(id []byte) rowCopy {
 	row, exists := x.originals.Row(id)
 	times, removed := x.originals.Times(id)
@@ -40,7 +40,7 @@ func (x *Index) copyOf(id []byte) rowCopy {
 		c.values = []value{{noFeature, 0, times.At(0)}}
 	}
 
-	// This node's values were set after its removal of the row, even if its clock has gone back in between.
+	// This server's values were set after its removal of the row, even if its clock has gone back in between.
 	for _, v := range c.values {
 		if v.time > 0 {
 			c.removed = min(c.removed, v.time)
@@ -50,7 +50,7 @@ func (x *Index) copyOf(id []byte) rowCopy {
 }
 
 // merge returns the latest value of each feature, unless the row was removed later. Of equally
-// old values, all nodes choose the same.
+// old values, all servers choose the same.
 func (c rowCopy) merge(other rowCopy) rowCopy {
 	c.removed = max(c.removed, other.removed)
 	all := slices.DeleteFunc(slices.Concat(c.values, other.values), func(v value) bool { return v.time < c.removed })

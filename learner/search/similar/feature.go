@@ -10,9 +10,9 @@ import (
 )
 
 // RemoveFeature removes a plain feature from all rows, which column has, and reports whether any had
-// it. All nodes call it, after Index.Begin. An unlearner does not notice it.
+// it. All servers call it, after Index.Begin. An unlearner does not notice it.
 //
-// In a cluster, the original value becomes 0, which overrides the copy of a node that is away.
+// In a cluster, the original value becomes 0, which overrides the copy of a server that is away.
 func (p originalsPart) RemoveFeature(column points.Store, name string) (found bool, err error) {
 	var v fv.Vector
 	changed := map[string]bool{}
@@ -36,7 +36,7 @@ func (p originalsPart) RemoveFeature(column points.Store, name string) (found bo
 		changed[key] = true
 	}
 	// Without a recorded ring, the call is not part of a MIX, and one that is under way can bring the
-	// feature back. So the nodes with the original data share these rows again.
+	// feature back. So the servers with the original data share these rows again.
 	shares := p.env.Peers != nil && !(*p.keys).Recorded()
 	for row := 0; row < column.Len() && err == nil; row++ {
 		if !without(&v, column, row, name) {

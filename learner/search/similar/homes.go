@@ -11,25 +11,25 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// Homes keeps the original features of each row on its homes, the nodes to which the ring assigns
-// it. MIX does not share them, so a node that was away compares them with those of the others.
-// Homes implements engine.Returner and engine.Home.
-type Homes struct {
+// OwnedRows keeps the original features of each row on its owners, the servers to which the ring assigns
+// it. MIX does not share them, so a server that was away compares them with those of the others.
+// OwnedRows implements engine.Rejoiner and engine.Owner.
+type OwnedRows struct {
 	index    *Index
 	update   func(id []byte, v *fv.Vector) error
 	remove   func(id []byte)
 	returned bool // whether Return has been called
 }
 
-// NewHomes returns the Homes of an index. update and remove change rows like the methods of Index,
+// NewOwnedRows returns the OwnedRows of an index. update and remove change rows like the methods of Index,
 // together with all else that the engine stores about them.
-func NewHomes(x *Index, update func(id []byte, v *fv.Vector) error, remove func(id []byte)) *Homes {
-	return &Homes{index: x, update: update, remove: remove}
+func NewOwnedRows(x *Index, update func(id []byte, v *fv.Vector) error, remove func(id []byte)) *OwnedRows {
+	return &OwnedRows{index: x, update: update, remove: remove}
 }
 
-// AddHandlers adds the methods that Return calls on other nodes, and returns the map. h is nil for
+// AddHandlers adds the methods that Return calls on other servers, and returns the map. h is nil for
 // an engine without original features.
-func (h *Homes) AddHandlers(to map[string]engine.Handler) map[string]engine.Handler {
+func (h *OwnedRows) AddHandlers(to map[string]engine.Handler) map[string]engine.Handler {
 	for name, handler := range map[string]engine.Handler{listRows: h.list, getRows: h.get, putRows: h.put} {
 		to[name] = handler
 		if h == nil {
@@ -40,16 +40,16 @@ func (h *Homes) AddHandlers(to map[string]engine.Handler) map[string]engine.Hand
 }
 
 // AssumeKeys implements owning.Dependent.
-func (h *Homes) AssumeKeys(past owning.Keys) {
+func (h *OwnedRows) AssumeKeys(past owning.Keys) {
 	if past == nil {
 		past = owning.Present(h.index.env.Peers)
 	}
 	h.index.keys = past
 }
 
-// KeepOwn implements engine.Home. Of the peer's original features, only those of rows that this
-// node never had remain. With a recorded ring, none do: it collects them together with their times.
-func (h *Homes) KeepOwn() (restore func()) {
+// KeepOwn implements engine.Owner. Of the peer's original features, only those of rows that this
+// server never had remain. With a recorded ring, none do: it collects them together with their times.
+func (h *OwnedRows) KeepOwn() (restore func()) {
 	x, own := h.index, *h.index.originals
 	return func() {
 		var v fv.Vector
@@ -81,7 +81,7 @@ const (
 const atOnce = 500
 
 // list returns a raw with [number of all rows, {id: digest}] for one of several parts of the rows.
-func (h *Homes) list(c *engine.Call) error {
+func (h *OwnedRows) list(c *engine.Call) error {
 	d := mpack.Decode(&c.Args)
 	clears, part, parts := d.Uint64(), d.Uint32(), d.Uint32()
 	if err := d.Err(); err != nil {
@@ -103,15 +103,15 @@ func (h *Homes) list(c *engine.Call) error {
 }
 
 // clears returns the generation of the model, which is locked.
-func (h *Homes) clears() uint64 {
-	if h.index.env.Clears == nil {
+func (h *OwnedRows) clears() uint64 {
+	if h.index.env.Epoch == nil {
 		return 0
 	}
-	return h.index.env.Clears()
+	return h.index.env.Epoch()
 }
 
 // digests returns those of the rows in one of several parts, by id. Calls can change rows meanwhile.
-func (h *Homes) digests(c *engine.Call, part, parts uint32) map[string]uint64 {
+func (h *OwnedRows) digests(c *engine.Call, part, parts uint32) map[string]uint64 {
 	digests := map[string]uint64{}
 	if part >= parts {
 		return digests
@@ -134,10 +134,10 @@ func (h *Homes) digests(c *engine.Call, part, parts uint32) map[string]uint64 {
 	return digests
 }
 
-// offers reports whether other nodes may need this node's copy of a row. They do not if it was
-// evicted. Unless this is a home, they do not either if MIX has removed the row, or if it only came with
+// offers reports whether other servers may need this server's copy of a row. They do not if it was
+// evicted. Unless this is an owner, they do not either if MIX has removed the row, or if it only came with
 // the model of a peer, which does not happen with a recorded ring.
-func (h *Homes) offers(id []byte) bool {
+func (h *OwnedRows) offers(id []byte) bool {
 	x := h.index
 	if _, stored := x.originals.Row(id); !stored || x.setAgain(id) {
 		return true // they may lack the removal
@@ -148,7 +148,7 @@ func (h *Homes) offers(id []byte) bool {
 }
 
 // get returns copies of rows. It can leave out some at the end.
-func (h *Homes) get(c *engine.Call) error {
+func (h *OwnedRows) get(c *engine.Call) error {
 	d := mpack.Decode(&c.Args)
 	var list copyList
 	c.Acquire()
@@ -161,7 +161,7 @@ func (h *Homes) get(c *engine.Call) error {
 
 // put merges copies of rows. It ignores unknown rows: either an unlearner has evicted them, or
 // they are sent again after MIX has shared them.
-func (h *Homes) put(c *engine.Call) error {
+func (h *OwnedRows) put(c *engine.Call) error {
 	d := mpack.Decode(&c.Args)
 	clears := d.Uint64()
 	h.index.stamps.Replay(c)
@@ -174,7 +174,7 @@ func (h *Homes) put(c *engine.Call) error {
 		_, exists := h.index.Rows.Find(row.id)
 		_, removed := h.index.originals.Times(row.id)
 		c.Unlock()
-		if exists || removed > 0 || row.removed > 0 || c.Repeated() {
+		if exists || removed > 0 || row.removed > 0 || c.Replaying() {
 			h.store(c, clears, row)
 		}
 	}
@@ -184,11 +184,11 @@ func (h *Homes) put(c *engine.Call) error {
 
 // store merges a copy into its row, unless the model is of another generation. The next MIX shares
 // the row, even if it has not changed.
-func (h *Homes) store(c *engine.Call, clears uint64, row rowCopy) {
+func (h *OwnedRows) store(c *engine.Call, clears uint64, row rowCopy) {
 	c.Lock()
 	defer c.Unlock()
 	var stored copyList
-	if c.Repeated() || h.clears() == clears {
+	if c.Replaying() || h.clears() == clears {
 		old := h.index.copyOf(row.id)
 		row = old.merge(row)
 		h.replace(old, row)
@@ -199,8 +199,8 @@ func (h *Homes) store(c *engine.Call, clears uint64, row rowCopy) {
 	c.Instead(putRows, mpack.AppendUint(nil, clears), stored.append(nil))
 }
 
-// replace replaces this node's copy of a row.
-func (h *Homes) replace(old, row rowCopy) {
+// replace replaces this server's copy of a row.
+func (h *OwnedRows) replace(old, row rowCopy) {
 	var vector fv.Vector
 	times := make(map[string]uint64, len(row.values))
 	for _, v := range row.values {
@@ -219,7 +219,7 @@ func (h *Homes) replace(old, row rowCopy) {
 		h.remove(row.id)
 	}
 	h.index.originals.MarkRemoved(row.id, row.removed)
-	// If the unlearner has no room, the row stays on the other nodes.
+	// If the unlearner has no room, the row stays on the other servers.
 	if len(row.values) > 0 && h.update(row.id, &vector) == nil {
 		h.index.originals.SetTimes(row.id, func(feature string) uint64 { return times[feature] })
 	}

@@ -7,12 +7,12 @@ import (
 	"github.com/jubatus/jubatus-go/learner/search/index/rowstore"
 )
 
-// A node can keep the original features of a row that it no longer owns, and miss its removal. The owners' record of
-// that removal keeps the copy from returning. But model files have no such records, so a node that loads one must
+// A server can keep the original features of a row that it no longer owns, and miss its removal. The owners' record of
+// that removal keeps the copy from returning. But model files have no such records, so a server that loads one must
 // recognize these leftovers by their absence from the shared rows.
 
 // DropLeftovers deletes the original features of the rows that were removed before the model was saved.
-func (h *Homes) DropLeftovers() { h.index.dropLeftovers() }
+func (h *OwnedRows) DropLeftovers() { h.index.dropLeftovers() }
 
 // State implements engine.Stateful. A loaded file can serve as a checkpoint, so reading one drops its leftovers, too.
 func (x *Index) State(s *engine.State) {

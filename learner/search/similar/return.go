@@ -9,15 +9,15 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// Return implements engine.Returner. It compares digests of the rows that this node has or should
-// have, merges all copies of those that differ, and stores the result on their homes.
-func (h *Homes) Return(c *engine.Call) error {
+// Rejoin implements engine.Rejoiner. It compares digests of the rows that this server has or should
+// have, merges all copies of those that differ, and stores the result on their owners.
+func (h *OwnedRows) Rejoin(c *engine.Call) error {
 	others, err := engine.NewOthers[listing](c.Context, h.index.env.Peers)
 	if err != nil {
 		return err
 	}
 	c.RLock()
-	x := comparison{Homes: h, call: c, others: others, generation: h.clears(), rows: h.index.originals.Len()}
+	x := comparison{OwnedRows: h, call: c, others: others, generation: h.clears(), rows: h.index.originals.Len()}
 	x.forgotten = h.index.forgottenUntil()
 	c.Unlock()
 	x.listOthers(0, 0) // only their sizes
@@ -33,7 +33,7 @@ func (h *Homes) Return(c *engine.Call) error {
 	return others.Err()
 }
 
-// forgottenUntil returns the time up to which this node may have dropped removals for lack of room, or 0. If it collected
+// forgottenUntil returns the time up to which this server may have dropped removals for lack of room, or 0. If it collected
 // those again, they would only make it drop others.
 func (x *Index) forgottenUntil() uint64 {
 	const nearLimit = 1 << 18 // fewer removals than remain at the limit, unless ids are long
@@ -55,16 +55,16 @@ const listedRows = 1 << 17
 
 // comparison is the state of a call of Return.
 type comparison struct {
-	*Homes
+	*OwnedRows
 	call       *engine.Call
 	others     *engine.Others[listing]
 	own        listing
 	generation uint64
-	rows       int    // of the node with the most
+	rows       int    // of the server with the most
 	forgotten  uint64 // see Index.forgottenUntil
 }
 
-// listing has the digests of some of a node's rows, by id.
+// listing has the digests of some of a server's rows, by id.
 type listing map[string]uint64
 
 type other = engine.Other[listing]
@@ -93,13 +93,13 @@ func (x *comparison) listOthers(part, parts uint32) {
 	})
 }
 
-// different returns the ids of rows that this node has or should have, and that another node
-// has with other values, or lacks although it is a home. They include those that MIX has overruled.
+// different returns the ids of rows that this server has or should have, and that another server
+// has with other values, or lacks although it is an owner. They include those that MIX has overruled.
 func (x *comparison) different() []string {
 	ids := map[string]bool{}
 	for _, o := range x.others.List {
 		for id, digest := range o.Data {
-			// A removed row has the digest 0. A home that knows nothing of it must still collect it.
+			// A removed row has the digest 0. An owner that knows nothing of it must still collect it.
 			own, listed := x.own[id]
 			differs := listed && own != digest
 			lacks := !listed && x.index.env.Owns([]byte(id), copies)
@@ -109,15 +109,15 @@ func (x *comparison) different() []string {
 		}
 	}
 	for id, digest := range x.own {
-		if slices.ContainsFunc(x.otherHomes(id), func(o *other) bool { return o.Data[id] != digest }) || x.overruled(id) {
+		if slices.ContainsFunc(x.otherOwners(id), func(o *other) bool { return o.Data[id] != digest }) || x.overruled(id) {
 			ids[id] = true
 		}
 	}
 	return slices.Sorted(maps.Keys(ids))
 }
 
-// overruled reports whether MIX has removed a row of this home that was set again, or added one that
-// was removed. That can happen if different nodes receive the two calls, because the ring changes.
+// overruled reports whether MIX has removed a row of this owner that was set again, or added one that
+// was removed. That can happen if different servers receive the two calls, because the ring changes.
 func (x *comparison) overruled(name string) bool {
 	id := []byte(name)
 	x.call.RLock()
@@ -126,18 +126,18 @@ func (x *comparison) overruled(name string) bool {
 	row, stored := x.index.originals.Row(id)
 	differs := len(row) > 0 && !exists || !stored && exists && removed > 0
 	x.call.Unlock()
-	return differs && x.index.env.Owns(id, copies) && len(x.otherHomes(name)) == copies-1
+	return differs && x.index.env.Owns(id, copies) && len(x.otherOwners(name)) == copies-1
 }
 
-// otherHomes returns the homes of a row that take part, except for this node.
-func (x *comparison) otherHomes(id string) (homes []*other) {
+// otherOwners returns the owners of a row that take part, except for this server.
+func (x *comparison) otherOwners(id string) (found []*other) {
 	owners, _ := x.index.env.Peers.Owners(x.call.Context, []byte(id), copies) // none without a ring
 	for _, o := range x.others.List {
 		if slices.Contains(owners, o.Peer) {
-			homes = append(homes, o)
+			found = append(found, o)
 		}
 	}
-	return homes
+	return found
 }
 
 // repair merges all copies of some rows, and stores the result where it is missing.
@@ -153,7 +153,7 @@ func (x *comparison) repair(ids []string) {
 	for _, id := range ids {
 		row := merged[id]
 		digest := row.digest()
-		// An outdated copy here must not reach others through MIX. Later, it may have: then the homes,
+		// An outdated copy here must not reach others through MIX. Later, it may have: then the owners,
 		// which get all updates, share theirs again.
 		own, listed := x.own[id]
 		lacksRemoval := !listed && row.removed > x.forgotten
@@ -162,7 +162,7 @@ func (x *comparison) repair(ids []string) {
 		if outdated && !shareAgain || x.overruled(id) {
 			x.store(x.call, x.generation, row)
 		}
-		for _, o := range x.otherHomes(id) {
+		for _, o := range x.otherOwners(id) {
 			if shareAgain || o.Data[id] != digest {
 				missing[o] = append(missing[o], row)
 			}
@@ -171,7 +171,7 @@ func (x *comparison) repair(ids []string) {
 	x.others.Each(func(o *other) error { return x.send(o, missing[o]) })
 }
 
-// fetch merges another node's copies of rows into merged.
+// fetch merges another server's copies of rows into merged.
 func (x *comparison) fetch(o *other, ids []string, merged map[string]rowCopy) error {
 	ids = slices.DeleteFunc(slices.Clone(ids), func(id string) bool {
 		_, ok := o.Data[id]
@@ -203,7 +203,7 @@ func (x *comparison) fetch(o *other, ids []string, merged map[string]rowCopy) er
 	return nil
 }
 
-// send sends copies of rows to another node.
+// send sends copies of rows to another server.
 func (x *comparison) send(o *other, rows []rowCopy) error {
 	for len(rows) > 0 {
 		var list copyList

@@ -74,7 +74,7 @@ func (x *Index) Distance(similarity float64) float64 {
 const similarRows = 128
 
 // Complete sets mean to the average of the 128 rows that are most similar to a
-// vector. It ignores rows without original features on this node. Rows have
+// vector. It ignores rows without original features on this server. Rows have
 // equal weights, and missing features count as 0. But standardized numbers of
 // edition 2 are averaged over the rows that have them. The result is sorted by the
 // names of the features.

@@ -19,7 +19,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// Rows stores rows and finds those nearest to a vector. Nodes share the stored
+// Rows stores rows and finds those nearest to a vector. Servers share the stored
 // data through MIX. Methods that change it need exclusive access; the others
 // may be called concurrently. Hash needs no lock.
 //
@@ -52,7 +52,7 @@ type Rows interface {
 	// Scale returns the scale of the scores in matches.
 	Scale() topk.Scale
 
-	// SetUnlearner sets the unlearner that decides which rows of other nodes to
+	// SetUnlearner sets the unlearner that decides which rows of other servers to
 	// store.
 	SetUnlearner(u unlearner.Unlearner)
 }
@@ -78,7 +78,7 @@ func AppendMatches(b []byte, rows Rows, list []topk.Match) []byte {
 }
 
 // Index stores rows together with their original features. These stay on the
-// node that has received them; only the data for comparing rows are shared. A
+// server that has received them; only the data for comparing rows are shared. A
 // row received through MIX therefore has no original features. Methods that
 // change an Index need exclusive access; the others may be called concurrently.
 type Index struct {
@@ -87,13 +87,13 @@ type Index struct {
 	originals    *rowstore.Store
 	unlearner    unlearner.Unlearner // nil for none
 	env          engine.Env
-	keys         owning.Keys       // that this node owns; during a replay, those that it owned when the change was made
-	stamps       *stamps.Corrector // nil unless the node is in a cluster
+	keys         owning.Keys       // that this server owns; during a replay, those that it owned when the change was made
+	stamps       *stamps.Corrector // nil unless the server is in a cluster
 
 	// nearestTo ranks rows by the stored data of a row. If it is nil, the
 	// original features of the row are used.
 	nearestTo func(row, limit int, dst []topk.Match) []topk.Match
-	// values, if set, returns the rows with their original values, as all nodes have them.
+	// values, if set, returns the rows with their original values, as all servers have them.
 	values func() *points.Column
 	// optional, if set, reports whether a row without a feature has a missing value, not 0.
 	optional   func(feature string) bool
@@ -128,7 +128,7 @@ func (p originalsPart) outdated(id []byte) bool {
 	return known || !exists
 }
 
-// copies is the number of nodes that store the original features of a row.
+// copies is the number of servers that store the original features of a row.
 const copies = 2
 
 // Unpack implements engine.Part.
@@ -153,13 +153,13 @@ func (p originalsPart) Unpack(r *mpack.Reader, from engine.Source) (commit func(
 }
 
 // Original sets v to the original features of a row, in the order in which they
-// were first used. It is empty if this node does not have them.
+// were first used. It is empty if this server does not have them.
 func (x *Index) Original(id []byte, v *fv.Vector) { x.originals.Vector(id, v) }
 
-// OriginalIDs returns the sorted ids of the rows whose original features this node has.
+// OriginalIDs returns the sorted ids of the rows whose original features this server has.
 func (x *Index) OriginalIDs() []string { return slices.Sorted(x.originals.IDs) }
 
-// HasOriginal reports whether this node has the original features of a row.
+// HasOriginal reports whether this server has the original features of a row.
 func (x *Index) HasOriginal(id []byte) bool {
 	row, _ := x.originals.Row(id)
 	return len(row) > 0
@@ -184,14 +184,14 @@ func (x *Index) MarkRemoved(id []byte) {
 }
 
 // setAgain reports whether a client has removed a row and set it again. Its original features then
-// stay if MIX removes it, because another node can share that removal late. With an unlearner, they
+// stay if MIX removes it, because another server can share that removal late. With an unlearner, they
 // do not: it may have been evicted.
 func (x *Index) setAgain(id []byte) bool {
 	_, removed := x.originals.Times(id)
 	return removed > 0 && x.unlearner == nil && x.HasOriginal(id)
 }
 
-// stoodIn is recorded as the time of a row's removal if this node has stored it in place of its
+// stoodIn is recorded as the time of a row's removal if this server has stored it in place of its
 // owners. It may have the only copy, which then stays and is offered like one that was set again.
 const stoodIn = 1
 
@@ -246,7 +246,7 @@ func (x *Index) setMerges() bool {
 	return x.merges
 }
 
-// StandsIn reports whether a recorded ring assigns a row to other nodes. What this node has of its
+// StandsIn reports whether a recorded ring assigns a row to other servers. What this server has of its
 // original features may then be incomplete.
 func (x *Index) StandsIn(id []byte) bool {
 	return x.keys.Recorded() && !x.keys.Owns(id, copies)
@@ -301,5 +301,5 @@ func (x *Index) Status(set func(key, value string)) {
 	}
 }
 
-// Mixables returns what nodes share: the rows without their original features.
+// Mixables returns what servers share: the rows without their original features.
 func (x *Index) Mixables() []engine.Mixable { return []engine.Mixable{x.Rows} }

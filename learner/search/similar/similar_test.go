@@ -203,7 +203,7 @@ func TestUnlearner(t *testing.T) {
 	})
 }
 
-// Rows of one node are found by the others until they are removed; originals
+// Rows of one server are found by the others until they are removed; originals
 // are not shared. The unlearner limits received rows.
 func TestMix(t *testing.T) {
 	mix := func(t *testing.T, nodes ...*Index) {

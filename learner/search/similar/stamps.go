@@ -7,7 +7,7 @@ import (
 )
 
 // Stamps implements stamps.Holder.
-func (h *Homes) Stamps() *stamps.Corrector { return h.index.stamps }
+func (h *OwnedRows) Stamps() *stamps.Corrector { return h.index.stamps }
 
 // newCorrector returns the corrector of the times at which values were set and rows were removed.
 func (x *Index) newCorrector() *stamps.Corrector {

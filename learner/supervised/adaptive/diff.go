@@ -9,7 +9,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// diff is what one or several nodes have learned since a MIX.
+// diff is what one or several servers have learned since a MIX.
 type diff struct {
 	version  uint64
 	scale    scale
@@ -125,7 +125,7 @@ func readCells(d *mpack.Decoder, n int, key []byte) []cell {
 // NewFold implements engine.Mixable.
 func (t *Table) NewFold() engine.Fold { return &fold{} }
 
-// fold averages diffs. For each feature, a node counts by how much it has learned
+// fold averages diffs. For each feature, a server counts by how much it has learned
 // about it.
 type fold struct {
 	added    bool

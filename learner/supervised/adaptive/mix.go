@@ -12,16 +12,16 @@ var (
 	_ engine.Requeuer = (*Table)(nil)
 )
 
-// change tracks a feature of a shared table from which the node has learned
+// change tracks a feature of a shared table from which the server has learned
 // since the last MIX.
 type change struct {
-	base    weights // what all nodes have in common
-	learned float64 // the squared gradients since then, by which a MIX weights the node
+	base    weights // what all servers have in common
+	learned float64 // the squared gradients since then, by which a MIX weights the server
 	more    bool    // whether some of that is later than the last Diff
 	sent    part    // what the last Diff has sent
 }
 
-// part is what a node, or several, have learned about a feature.
+// part is what a server, or several, have learned about a feature.
 type part struct {
 	weights         // how the weights and the sum of squared gradients change
 	learned float64 // the weight of this part in a MIX
@@ -96,7 +96,7 @@ func (t *Table) Requeue() {
 }
 
 // Put implements engine.Mixable. If a feature that was sent is missing from the
-// result, the result does not contain this node's diff, which then stays for the
+// result, the result does not contain this server's diff, which then stays for the
 // next MIX.
 func (t *Table) Put(r *mpack.Reader) (ok bool, err error) {
 	d, err := readDiff(r)

@@ -13,7 +13,7 @@ import (
 //	base = {feature: [seen, {index of label: weight}]}
 //	changes = {feature: [learned, {index of label: weight}]}
 //
-// The changes are what this node has learned since the last MIX.
+// The changes are what this server has learned since the last MIX.
 func (t *Table) Pack(b []byte) []byte {
 	b = mpack.AppendUint(mpack.AppendArrayHeader(b, 5), t.version)
 	b = t.scale.append(mpack.AppendArrayHeader(b, 2))

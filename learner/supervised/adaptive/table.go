@@ -1,7 +1,7 @@
 // Package adaptive stores and learns the weights of linear models that choose
 // their own learning rates: one for each feature, which falls as the feature is
 // learned from (AdaGrad; Duchi, Hazan, Singer 2011). Nothing has to be
-// configured, and nodes that share their weights through MIX count for each
+// configured, and servers that share their weights through MIX count for each
 // feature by how much they have learned about it.
 package adaptive
 
@@ -23,7 +23,7 @@ import (
 // Methods that change the table need exclusive access; the others may be called
 // concurrently.
 type Table struct {
-	shared    bool                // whether the table is mixed with those of other nodes
+	shared    bool                // whether the table is mixed with those of other servers
 	unlearner unlearner.Unlearner // decides which labels of a MIX to accept; nil for all
 
 	labels labels

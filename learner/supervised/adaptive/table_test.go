@@ -97,7 +97,7 @@ func examples(t *rapid.T, name string) []example {
 	}), 0, 12).Draw(t, name)
 }
 
-// All nodes have the same weights after a MIX, in whatever order the diffs
+// All servers have the same weights after a MIX, in whatever order the diffs
 // arrive, and what they learned during the MIX is part of the next one.
 func TestMix(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
@@ -171,8 +171,8 @@ func missing(before, after map[string]float64) error {
 	return nil
 }
 
-// Weights of a feature that only one node has seen are adopted as they are.
-// Otherwise, each node counts by how much it has learned.
+// Weights of a feature that only one server has seen are adopted as they are.
+// Otherwise, each server counts by how much it has learned.
 func TestMixWeighsByExperience(t *testing.T) {
 	a, b := New(true), New(true)
 	for range 3 {

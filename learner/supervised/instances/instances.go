@@ -48,7 +48,7 @@ func NewCosine(env engine.Env) *Instances {
 // NewEuclidean returns an empty collection with the Euclidean distance. All
 // vectors are neighbors.
 func NewEuclidean(env engine.Env) *Instances {
-	return newInstances(inverted.New(inverted.Euclidean).KeepZeros(!env.Foreign), nil, env)
+	return newInstances(inverted.New(inverted.Euclidean).KeepZeros(!env.CompatibilityMode), nil, env)
 }
 
 // TableSettings are the settings of a table of signatures.
@@ -80,8 +80,8 @@ func NewTable(s TableSettings, u unlearner.Settings, env engine.Env) (*Instances
 	return newInstances(rows, limiter, env), nil
 }
 
-// Owner returns the owner of the rows that a node adds. It distinguishes them
-// from those of other nodes, and is empty if the model is not shared.
+// Owner returns the owner of the rows that a server adds. It distinguishes them
+// from those of other servers, and is empty if the model is not shared.
 func Owner(env engine.Env) string {
 	if env.Cluster {
 		return env.ID
@@ -90,7 +90,7 @@ func Owner(env engine.Env) string {
 }
 
 func newInstances(rows similar.Rows, u unlearner.Unlearner, env engine.Env) *Instances {
-	// Nodes that were started at the same time must not generate the same ids.
+	// Servers that were started at the same time must not generate the same ids.
 	h := fnv.New32a()
 	h.Write([]byte(env.ID)) // never fails
 	x := &Instances{Rows: rows, unlearner: u, random: mt19937.New(uint32(env.Now().UnixMicro()) ^ h.Sum32())}
@@ -99,7 +99,7 @@ func newInstances(rows similar.Rows, u unlearner.Unlearner, env engine.Env) *Ins
 }
 
 // DrawFrom sets the source of random numbers for ids. The default is a
-// generator seeded with the node's ID and the time.
+// generator seeded with the server's ID and the time.
 func (x *Instances) DrawFrom(s Source) { x.random = s }
 
 // Limited reports whether an unlearner limits the number of vectors.
@@ -117,7 +117,7 @@ func (x *Instances) OnEvict(evicted func(id []byte)) {
 }
 
 // OnMix sets a function to call after a table has received vectors of other
-// nodes.
+// servers.
 func (x *Instances) OnMix(do func()) {
 	if t, ok := x.Rows.(*knn.Index); ok {
 		t.Changed = do

@@ -85,7 +85,7 @@ func TestIDInUse(t *testing.T) {
 	}
 }
 
-// Nodes that start at the same time generate different ids.
+// Servers that start at the same time generate different ids.
 func TestIDsOfNodes(t *testing.T) {
 	a, b := goldentest.Env(true), goldentest.Env(true)
 	b.ID = "127.0.0.1_9200"

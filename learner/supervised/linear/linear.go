@@ -11,12 +11,12 @@ import (
 
 // Options configure a Linear.
 type Options struct {
-	// Shared reports whether the table is mixed with those of other nodes. It
+	// Shared reports whether the table is mixed with those of other servers. It
 	// then tracks what it has learned since the last MIX.
 	Shared bool
-	// Foreign reports whether some of these nodes may be of the original. The
+	// CompatibilityMode reports whether some of these servers may be of the original. The
 	// table is then mixed as there.
-	Foreign bool
+	CompatibilityMode bool
 	// Variance reports whether every weight has a variance, which is 1 for
 	// missing entries. Otherwise, all variances are 0.
 	Variance bool
@@ -29,8 +29,8 @@ type Options struct {
 // for each pair of feature and label that has been trained. Labels are
 // registered separately and may have no weights.
 //
-// In a shared table, a weight is the sum of the base, which all nodes have in
-// common, and the diff, which this node has learned since the last MIX.
+// In a shared table, a weight is the sum of the base, which all servers have in
+// common, and the diff, which this server has learned since the last MIX.
 //
 // Methods that change the table need exclusive access; the others may be called
 // concurrently.

@@ -70,7 +70,7 @@ func parsed(t fataler, diff []byte) *linearDiff {
 	return &d
 }
 
-// Large diffs are rounded. Nodes that receive the result in different formats have the same
+// Large diffs are rounded. Servers that receive the result in different formats have the same
 // model, and no variance becomes smaller, or even 0.
 func TestRounding(t *testing.T) {
 	const n = exactEntries + 1

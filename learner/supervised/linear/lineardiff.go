@@ -14,9 +14,9 @@ type triple [3]float64
 // finite reports whether neither the weight nor the variance is NaN or infinite.
 func (t *triple) finite() bool { return t[0]-t[0] == 0 && t[1]-t[1] == 0 }
 
-// linearDiff is what one node has learned, or several.
+// linearDiff is what one server has learned, or several.
 type linearDiff struct {
-	count    uint64 // of nodes
+	count    uint64 // of servers
 	version  uint64
 	labels   []string // in the order in which entries first mention them
 	features []diffFeature
@@ -35,7 +35,7 @@ type diffEntry struct {
 	value triple
 }
 
-// errCount is the error for a diff of 0 nodes, which would make weights NaN.
+// errCount is the error for a diff of 0 servers, which would make weights NaN.
 var errCount = errors.New("bad diff_object: a linear diff must count at least one node")
 
 // parseDiff reads and validates a diff in either format.

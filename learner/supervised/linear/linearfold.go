@@ -11,20 +11,20 @@ import (
 )
 
 // LinearFold accumulates diffs of a Linear. Weights become the average over the
-// nodes that have learned about the feature, where missing entries count as 0,
+// servers that have learned about the feature, where missing entries count as 0,
 // and variances the smallest. Only diffs of the newest version are used.
 //
-// The original averages over all nodes. That makes the weights of rare features,
-// which few nodes have learned about, too small.
+// The original averages over all servers. That makes the weights of rare features,
+// which few servers have learned about, too small.
 type LinearFold struct {
-	foreign  bool // whether to average as the original does
-	diffs    int  // that make up the sum
-	count    uint64
-	version  uint64
-	labels   *numbering.Numbering
-	keys     *numbering.Numbering
-	features []foldFeature // by the numbers of their keys
-	places   []int         // by label, while a feature's entries are added: the index of its cell + 1
+	compatibilityMode bool // whether to average as the original does
+	diffs             int  // that make up the sum
+	count             uint64
+	version           uint64
+	labels            *numbering.Numbering
+	keys              *numbering.Numbering
+	features          []foldFeature // by the numbers of their keys
+	places            []int         // by label, while a feature's entries are added: the index of its cell + 1
 }
 
 type foldFeature struct {
@@ -40,10 +40,10 @@ type foldCell struct {
 }
 
 // NewFold returns an empty accumulator.
-func (t *Linear) NewFold() engine.Fold { return newLinearFold(t.options.Foreign, 0) }
+func (t *Linear) NewFold() engine.Fold { return newLinearFold(t.options.CompatibilityMode, 0) }
 
 func newLinearFold(foreign bool, version uint64) *LinearFold {
-	return &LinearFold{foreign: foreign, version: version, labels: numbering.New(), keys: numbering.New()}
+	return &LinearFold{compatibilityMode: foreign, version: version, labels: numbering.New(), keys: numbering.New()}
 }
 
 // Add folds in a diff. If it is malformed the accumulator does not change.
@@ -58,7 +58,7 @@ func (a *LinearFold) Add(diff *mpack.Reader) error {
 	case a.diffs > 0 && d.version == a.version && a.count+d.count > math.MaxInt32:
 		return errCount
 	case a.diffs == 0 || d.version > a.version:
-		*a = *newLinearFold(a.foreign, d.version)
+		*a = *newLinearFold(a.compatibilityMode, d.version)
 	}
 	a.diffs++
 	labels := make([]uint32, len(d.labels))
@@ -70,7 +70,7 @@ func (a *LinearFold) Add(diff *mpack.Reader) error {
 		n := a.keys.Intern(key)
 		if int(n) == len(a.features) {
 			f := foldFeature{cells: make([]foldCell, 0, len(entries))}
-			if a.foreign {
+			if a.compatibilityMode {
 				f.nodes = a.count
 			}
 			a.features = append(a.features, f)
@@ -82,7 +82,7 @@ func (a *LinearFold) Add(diff *mpack.Reader) error {
 		}
 		a.add(f, labels, entries, d.count)
 	}
-	if a.foreign {
+	if a.compatibilityMode {
 		for i := range a.features {
 			a.end(&a.features[i], d.count)
 		}
@@ -95,10 +95,10 @@ func (a *LinearFold) Add(diff *mpack.Reader) error {
 	return nil
 }
 
-// absent is the contribution of a node without an entry.
+// absent is the contribution of a server without an entry.
 var absent = triple{0, 1, 0}
 
-// add adds a feature's entries in the present diff, which is that of some nodes. labels are
+// add adds a feature's entries in the present diff, which is that of some servers. labels are
 // the numbers of its labels.
 func (a *LinearFold) add(f *foldFeature, labels []uint32, entries []diffEntry, nodes uint64) {
 	if n := a.labels.Len(); n > len(a.places) {
@@ -136,7 +136,7 @@ func (a *LinearFold) end(f *foldFeature, nodes uint64) {
 	f.nodes += nodes
 }
 
-// mixed returns the mix of two entries, weighted by their numbers of nodes.
+// mixed returns the mix of two entries, weighted by their numbers of servers.
 func mixed(nl uint64, l triple, nr uint64, r triple) triple {
 	cl, cr := float64(nl), float64(nr)
 	average := func(l, r float64) float64 {
@@ -151,7 +151,7 @@ func mixed(nl uint64, l triple, nr uint64, r triple) triple {
 
 // Append appends the accumulated diff. A single diff keeps its order.
 // Otherwise, the sorted entries of the last diff come first, followed by the
-// others, also sorted. Every node assigns ids to labels in this order.
+// others, also sorted. Every server assigns ids to labels in this order.
 func (a *LinearFold) Append(b []byte) []byte {
 	order := make([]uint32, len(a.features))
 	for i := range order {
@@ -189,7 +189,7 @@ func (a *LinearFold) Append(b []byte) []byte {
 }
 
 // AppendCompact appends the accumulated diff in the compact format. If there are many entries,
-// it rounds them, also for Append: all nodes must receive the same numbers.
+// it rounds them, also for Append: all servers must receive the same numbers.
 func (a *LinearFold) AppendCompact(b []byte) []byte {
 	entries := 0
 	for _, f := range a.features {

@@ -8,8 +8,8 @@ import (
 // MIX. The weights of the feature are the sums of base and diff. The weights of
 // other features are their base.
 type change struct {
-	base weights // what all nodes have in common
-	diff weights // what this node has learned since
+	base weights // what all servers have in common
+	diff weights // what this server has learned since
 	sent weights // the diff as sent by Diff, during a MIX
 }
 

@@ -12,7 +12,7 @@ import (
 
 // Put adds a mixed diff to the base, if it is of the table's version. Put then
 // removes what was sent from the diff and keeps what was learned since. If the
-// mixed diff lacks any entry that was sent, it does not include this node's
+// mixed diff lacks any entry that was sent, it does not include this server's
 // diff, and nothing is removed.
 func (t *Linear) Put(r *mpack.Reader) (ok bool, err error) {
 	d, err := parseDiff(r)
@@ -112,7 +112,7 @@ func (t *Linear) arrived(d *linearDiff, numbers []number) bool {
 }
 
 // translate replaces the labels of entries by the table's own, which it registers if
-// necessary. It removes entries that are not finite, from nodes of the original, and those of
+// necessary. It removes entries that are not finite, from servers of the original, and those of
 // labels that the unlearner has removed.
 func (t *Linear) translate(d *linearDiff, entries []diffEntry, labels []Label) []diffEntry {
 	kept := entries[:0]

@@ -94,7 +94,7 @@ func show(t fataler, diff []byte) string {
 	return b.String()
 }
 
-// In a cluster that may have nodes of the original, the result is the original's.
+// In a cluster that may have servers of the original, the result is the original's.
 func TestForeignFold(t *testing.T) {
 	for _, c := range []struct {
 		name  string
@@ -112,13 +112,13 @@ func TestForeignFold(t *testing.T) {
 		{"older is dropped", [][]byte{diffOf(1, 2, "f a 3 1 0"), diffOf(2, 1, "f a 1 1 0")}, "1@2 f.a=(3 1 0)"},
 		{"nothing", [][]byte{diffOf(1, 2), diffOf(1, 2)}, "2@2"},
 	} {
-		if got := show(t, fold(t, NewLinear(Options{Foreign: true}), c.diffs...)); got != c.want {
+		if got := show(t, fold(t, NewLinear(Options{CompatibilityMode: true}), c.diffs...)); got != c.want {
 			t.Errorf("%s: %s, want %s", c.name, got, c.want)
 		}
 	}
 }
 
-// Nodes that have not learned about a feature do not count.
+// Servers that have not learned about a feature do not count.
 func TestFold(t *testing.T) {
 	for _, c := range []struct {
 		name  string
@@ -139,7 +139,7 @@ func TestFold(t *testing.T) {
 	}
 }
 
-// What a single node has learned about a feature reaches all nodes as it is.
+// What a single server has learned about a feature reaches all servers as it is.
 func TestRareFeaturesKeepTheirWeights(t *testing.T) {
 	var tables []*Linear
 	for i := range 3 {
@@ -195,7 +195,7 @@ func drawDiff(rt *rapid.T, version uint64) []byte {
 
 func TestFoldCommutes(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		table := NewLinear(Options{Shared: true, Foreign: rapid.Bool().Draw(rt, "foreign")})
+		table := NewLinear(Options{Shared: true, CompatibilityMode: rapid.Bool().Draw(rt, "foreign")})
 		x, y := drawDiff(rt, 0), drawDiff(rt, 0)
 		values := func(mixed []byte) map[string]triple {
 			m := map[string]triple{}
@@ -315,7 +315,7 @@ func TestDiffAfterFailedRound(t *testing.T) {
 	}
 }
 
-// If a mixed diff does not include this node's, nothing is removed from the
+// If a mixed diff does not include this server's, nothing is removed from the
 // diff.
 func TestDiffThatDidNotArrive(t *testing.T) {
 	table := NewLinear(Options{Shared: true})
@@ -345,7 +345,7 @@ func TestVarianceLearnedDuringAMix(t *testing.T) {
 	check(t, table, "g", "a", 4, 0.125)    // half of the implied 1
 }
 
-// Some nodes send entries that have become zero. They count as absent.
+// Some servers send entries that have become zero. They count as absent.
 func TestZeroEntriesAreAbsent(t *testing.T) {
 	table := NewLinear(Options{Shared: true, Variance: true})
 	if !put(t, table, diffOf(1, 0, "f a 0 0 0")) {
@@ -387,7 +387,7 @@ func TestDeleteDuringAMix(t *testing.T) {
 	}
 }
 
-// No sequence of trainings and mixes loses anything: with a single node, every
+// No sequence of trainings and mixes loses anything: with a single server, every
 // weight is the sum of everything added to it.
 func TestNoUpdateIsLost(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
@@ -432,7 +432,7 @@ func TestNoUpdateIsLost(t *testing.T) {
 	})
 }
 
-// A node that joins drops the diff in its peer's model, because the peer will
+// A server that joins drops the diff in its peer's model, because the peer will
 // share it itself.
 func TestUnpackFromPeer(t *testing.T) {
 	table := NewLinear(Options{Shared: true, Variance: true})
@@ -478,7 +478,7 @@ func TestPutAsksTheUnlearner(t *testing.T) {
 	}
 }
 
-// Entries of a mixed diff that are not finite, from a node of the original, are
+// Entries of a mixed diff that are not finite, from a server of the original, are
 // ignored.
 func TestNotFinite(t *testing.T) {
 	table := NewLinear(Options{Shared: true, Variance: true})

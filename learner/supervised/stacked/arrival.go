@@ -16,7 +16,7 @@ import "github.com/jubatus/jubatus-go/learner/supervised/stacked/selected"
 //
 // A lesson is a burst of new labels, as when people teach one label after another. Its rows may be all that these labels get,
 // so they keep their full pace, and more rehearsals balance them instead. Their order says nothing about time: they count
-// fully in the averaged weights at once, and not at all for the stack. If the node has not kept the earlier rows, it
+// fully in the averaged weights at once, and not at all for the stack. If the server has not kept the earlier rows, it
 // rehearses synthetic ones; see restock.
 //
 // Each special case has a test that fails without it, most of them in integration/arrival.

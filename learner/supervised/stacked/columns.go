@@ -43,7 +43,7 @@ type column struct {
 	last     uint64 // the catalog's number of the last row that had a value, so that a row counts once
 	numeric  int32  // its index among the columns with numbers, or -1
 	frequent int32  // its row among the frequent values, or -1
-	tally           // includes what the node has learned since the last MIX
+	tally           // includes what the server has learned since the last MIX
 	extent
 	features [numericFeatures]uint32 // caches the features of its numbers; 0 if one has not been looked up
 	past     bool                    // whether its numbers describe the past of ids, and so are from no datum

@@ -14,13 +14,13 @@ import (
 )
 
 // While some labels arrive sooner than others, a model hides the dates of a column of times from its experts, who still see
-// the hour and the weekday. Each node detects that in its own rows. The decision is part of the column, and so of MIX and of
+// the hour and the weekday. Each server detects that in its own rows. The decision is part of the column, and so of MIX and of
 // model files.
 
 // maxDelayColumns is the number of columns of times whose delays are watched.
 const maxDelayColumns = 8
 
-// delays are the detectors of a node.
+// delays are the detectors of a server.
 type delays []columnDelays
 
 type columnDelays struct {

@@ -33,8 +33,8 @@ func newShop() *shop {
 	}}
 }
 
-// run lets some days pass. Labels take delays[fraud] days, and go to the nodes in turn. It returns the mean answer of the last
-// node on the worst day: the probability of a fraud, or the estimate.
+// run lets some days pass. Labels take delays[fraud] days, and go to the servers in turn. It returns the mean answer of the last
+// server on the worst day: the probability of a fraud, or the estimate.
 func (s *shop) run(nodes []*learner, days int, delays [2]int) (highest float64) {
 	const perDay = 300
 	for range days {

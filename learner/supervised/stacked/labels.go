@@ -9,7 +9,7 @@ import (
 )
 
 // labels gives each label of a classifier a number and a place. Weights are stored by number, which stays the same until the
-// label is deleted. Numbers differ between nodes, and are used again. Answers are listed by place, which is the index in order.
+// label is deleted. Numbers differ between servers, and are used again. Answers are listed by place, which is the index in order.
 //
 // Each index of names is either in order or in free.
 type labels struct {
@@ -91,7 +91,7 @@ func readLabels(d *mpack.Decoder) (l labels) {
 }
 
 // translate maps the numbers of the labels to those of another model, which number returns. Free numbers map to -1. It calls
-// number in the order of the names, so that all nodes add new labels in the same order.
+// number in the order of the names, so that all servers add new labels in the same order.
 func (l *labels) translate(number func(name []byte) int) []int {
 	numbers := slices.Repeat([]int{-1}, len(l.names))
 	for _, own := range l.order {

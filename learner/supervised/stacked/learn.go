@@ -237,7 +237,7 @@ func (m *Model) finish(x *example, s *Scratch) {
 	m.warmUp = max(m.warmUp-1, 0)
 	m.refit(x.order, x.random)
 
-	if !m.options.Shared { // the nodes of a cluster evict together, in a MIX
+	if !m.options.Shared { // the servers of a cluster evict together, in a MIX
 		m.evict(m.cutoff(x.Limit))
 	}
 	m.settled = uint32(m.linear.Index().Len())

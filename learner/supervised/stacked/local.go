@@ -11,7 +11,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// local is what a node knows about the rows that it has learned itself. It is in checkpoints, but not in models.
+// local is what a server knows about the rows that it has learned itself. It is in checkpoints, but not in models.
 type local struct {
 	repeats   repeats
 	bursts    selected.Detector

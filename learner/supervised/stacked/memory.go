@@ -14,7 +14,7 @@ import (
 
 // A model stays within a limit by admitting fewer features, and by evicting those of least use. Its size is
 // computed, not measured, and each row has the limit of the time when it was learned, so replay repeats all
-// decisions. In a cluster, a node proposes an eviction in its diff, and all nodes make it with the result.
+// decisions. In a cluster, a server proposes an eviction in its diff, and all servers make it with the result.
 
 // The marks are shares of the memory for features.
 const (
@@ -22,8 +22,8 @@ const (
 	lowMark   = 5.0 / 8 // an eviction leaves this much
 	highMark  = 7.0 / 8 // above it, features are evicted
 
-	// A model also counts as large until the next MIX if the other nodes together would have to add this many
-	// bytes for one node's new features. A flood of rare words or ids would otherwise take most of their time.
+	// A model also counts as large until the next MIX if the other servers together would have to add this many
+	// bytes for one server's new features. A flood of rare words or ids would otherwise take most of their time.
 	floodBytes = 4 << 20
 
 	admissionOdds = 4 // a large model admits one of this many occurrences of unknown features
@@ -38,9 +38,9 @@ const (
 	outputBytes  = 1024 // a label's weights in the network, and in its copy for MIX
 )
 
-// growth is what a node needs to predict the size of its features after the next MIX.
+// growth is what a server needs to predict the size of its features after the next MIX.
 type growth struct {
-	peers float64 // the number of other nodes in the last MIX
+	peers float64 // the number of other servers in the last MIX
 	mixed float64 // the bytes of the features after the last MIX
 }
 
@@ -60,7 +60,7 @@ func (t *catalog) hasRoom(key string, limit uint64) bool {
 }
 
 // fill returns the memory for features, and the share that they take after the next MIX if each peer adds as
-// many as this node. As much again is left for spare capacity and for diffs.
+// many as this server. As much again is left for spare capacity and for diffs.
 func (m *Model) fill(limit uint64) (room, share float64) {
 	if limit == 0 {
 		return 0, 0
@@ -111,7 +111,7 @@ func (m *Model) cutoff(limit uint64) linear.Rank {
 	return m.linear.Cutoff(int((share-lowMark)*room), 1+int(m.growth.peers))
 }
 
-// evict removes the features below a rank, and counts them in their columns. In a cluster, all nodes do that
+// evict removes the features below a rank, and counts them in their columns. In a cluster, all servers do that
 // at the same point, so it is no part of their diffs.
 func (m *Model) evict(cutoff linear.Rank) {
 	if cutoff == 0 {
@@ -205,7 +205,7 @@ func (t *catalog) mostLost() (worst string) {
 	most := 0.0
 	for i, key := range t.keys {
 		n := t.columns[i].tally[lostAt]
-		winsTie := n == most && key < worst // nodes have their columns in different orders
+		winsTie := n == most && key < worst // servers have their columns in different orders
 		if n > most || winsTie {
 			worst, most = key, n
 		}

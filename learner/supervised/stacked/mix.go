@@ -13,12 +13,12 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// diff is what one node, or all, have learned since the last MIX. Its totals and tallies are increments, while its stack and
-// trend are whole ones, which a fold averages by the nodes' rows.
+// diff is what one server, or all, have learned since the last MIX. Its totals and tallies are increments, while its stack and
+// trend are whole ones, which a fold averages by the servers' rows.
 type diff struct {
 	version uint64
 	nodes   uint32
-	cutoff  linear.Rank // the rank below which a node proposes to evict features, or 0
+	cutoff  linear.Rank // the rank below which a server proposes to evict features, or 0
 	totals  [totalsSize]float64
 	labels  labels
 	columns []columnDiff
@@ -40,7 +40,7 @@ type columnDiff struct {
 	shape shape.Diff
 }
 
-// append appends [version, nodes, cutoff, totals, labels, [[key, tally, extent, shape]…], target, stack, linear models, network],
+// append appends [version, servers, cutoff, totals, labels, [[key, tally, extent, shape]…], target, stack, linear models, network],
 // and what its marks add.
 func (x *diff) append(b []byte) []byte {
 	const others = 1 << 18 // the bytes that the other members usually need
@@ -113,7 +113,7 @@ func (m *Model) Requeue() { m.waiting = false }
 // Unsettled reports whether the model wants another MIX, even without new rows.
 func (m *Model) Unsettled() bool { return m.network != nil && m.network.Unsettled() }
 
-// HeldBack reports whether a node may have learned more than its last diff had. A MIX without new rows shares that.
+// HeldBack reports whether a server may have learned more than its last diff had. A MIX without new rows shares that.
 func (m *Model) HeldBack() bool { return m.network != nil && m.network.HeldBack() }
 
 // Diff implements engine.Mixable.
@@ -158,8 +158,8 @@ func add(counts, other []float64, sign float64) {
 	}
 }
 
-// advance adds the result of a MIX to the common counts. It sets all to these plus the node's own counts that the result lacks,
-// and reports whether there are none. included is whether the result has the node's last diff.
+// advance adds the result of a MIX to the common counts. It sets all to these plus the server's own counts that the result lacks,
+// and reports whether there are none. included is whether the result has the server's last diff.
 func advance(all, common, sent, result []float64, included bool) (settled bool) {
 	if !included {
 		sent = common
@@ -187,7 +187,7 @@ func (m *Model) put(r *mpack.Reader, sole *shapes) (ok bool, err error) {
 	settled := advance(t.all[:], t.common[:], t.sent[:], result.totals[:], included)
 	m.putShapes(result, soleContributor{sole, isOwn}, included, settled)
 
-	// Take the trend, the stack and the experts. A node that has learned since its own result has later ones.
+	// Take the trend, the stack and the experts. A server that has learned since its own result has later ones.
 	ahead := isOwn && !settled
 	if result.trend.Ready() && !ahead {
 		m.trend = result.trend
@@ -197,7 +197,7 @@ func (m *Model) put(r *mpack.Reader, sole *shapes) (ok bool, err error) {
 	}
 	m.putPast(result, included, ahead)
 	numbers := m.admit(&result.labels)
-	// The weights of a single label are its odds against the next one, which nodes must agree on first.
+	// The weights of a single label are its odds against the next one, which servers must agree on first.
 	if m.regression || result.linear.Wide() || len(result.labels.order) > 1 {
 		m.linear.Put(result.linear, numbers, included, func() {
 			m.evict(result.cutoff)
@@ -216,7 +216,7 @@ func (m *Model) put(r *mpack.Reader, sole *shapes) (ok bool, err error) {
 	return true, nil
 }
 
-// putPast takes the history of a result. ahead reports whether the node has later subjects.
+// putPast takes the history of a result. ahead reports whether the server has later subjects.
 func (m *Model) putPast(result *diff, included, ahead bool) {
 	if !result.marks.history {
 		m.past.Put(new(history.Diff), false)
@@ -228,14 +228,14 @@ func (m *Model) putPast(result *diff, included, ahead bool) {
 	m.past.Put(result.history, included)
 }
 
-// soleContributor is the only node whose rows a result has. Its shapes are nil if there is no such node.
+// soleContributor is the only server whose rows a result has. Its shapes are nil if there is no such server.
 type soleContributor struct {
 	*shapes
 	isSelf bool
 }
 
 // putShapes takes the shape of the targets, and the counts and shapes of the columns. included reports whether the result
-// has the node's last diff, and settled whether it has all of the node's rows.
+// has the server's last diff, and settled whether it has all of the server's rows.
 func (m *Model) putShapes(result *diff, sole soleContributor, included, settled bool) {
 	put := func(t *shape.Tracker, d shape.Diff, settled bool, built func() *shape.Built) {
 		switch {

@@ -23,7 +23,7 @@ func mix(nodes []*learner) {
 	}
 }
 
-// lossOfCluster returns the loss of some nodes that have shared the rows of a source.
+// lossOfCluster returns the loss of some servers that have shared the rows of a source.
 func lossOfCluster(t *testing.T, o Options, size int, next source) float64 {
 	const rows, rounds = 4000, 10
 	o.Linear, o.Shared = true, true
@@ -78,7 +78,7 @@ func questions() source {
 	}
 }
 
-// Eight nodes that share the rows learn about as much as one. Columns that repeat each other do not make them overshoot.
+// Eight servers that share the rows learn about as much as one. Columns that repeat each other do not make them overshoot.
 func TestMixAddsLessons(t *testing.T) {
 	for name, test := range map[string]struct {
 		regression bool

@@ -106,8 +106,8 @@ type state struct {
 	local
 }
 
-// totals are sums over all rows. common has them as of the last MIX, and is equal on all nodes. all also includes the rows
-// that this node has learned since. sent is what all was at the last diff.
+// totals are sums over all rows. common has them as of the last MIX, and is equal on all servers. all also includes the rows
+// that this server has learned since. sent is what all was at the last diff.
 type totals struct{ all, common, sent [totalsSize]float64 }
 
 // The indexes of the totals.
@@ -115,7 +115,7 @@ const (
 	rowsAt    = iota
 	numbersAt // the numbers in columns with shapes, except for the first ones if they are strays
 	weightsAt // the logarithms of the rows' weights
-	clockAt   // the rows again, but a MIX adds only those of the busiest node
+	clockAt   // the rows again, but a MIX adds only those of the busiest server
 	strayAt   // the values for whose columns there was no room
 	skippedAt // the values that were not admitted as features
 	evictedAt // the features that were evicted
@@ -253,7 +253,7 @@ func (m *Model) Declare(cfg *config.Value) (use func(), err error) {
 // Empty implements declarations.Reader.
 func (m *Model) Empty() bool { return m.rows() == 0 }
 
-// HasLearned reports whether a row had a key. By this method, a node knows that declarations may be guessed.
+// HasLearned reports whether a row had a key. By this method, a server knows that declarations may be guessed.
 func (m *Model) HasLearned(key string) bool {
 	_, ok := m.catalog.numbers[key]
 	return ok

@@ -18,7 +18,7 @@ import (
 // Pack implements engine.Part. docs/internals/formats.md has the layout.
 func (m *Model) Pack(b []byte) []byte {
 	common := m.totals.common
-	if !m.options.Shared { // a node without MIX does not keep the common counts up to date
+	if !m.options.Shared { // a server without MIX does not keep the common counts up to date
 		common = m.totals.all
 	}
 	marks := m.marks()

@@ -39,7 +39,7 @@ func (m *Model) recordPast(x *example, s *pastScratch) {
 			m.recordID(id, x)
 		}
 	}
-	if !m.options.Shared { // the nodes of a cluster evict together, in a MIX
+	if !m.options.Shared { // the servers of a cluster evict together, in a MIX
 		table.Evict(room)
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked/deep"
 )
 
-// A node has kept none of the rows that its model has learned before a load, or on other nodes. A classifier then rehearses
+// A server has kept none of the rows that its model has learned before a load, or on other servers. A classifier then rehearses
 // synthetic rows with the labels that it gives them itself (pseudo-rehearsal; Robins 1995).
 
 // restockRows is the number of rows that stand for all that a model has learned.

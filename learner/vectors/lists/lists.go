@@ -120,7 +120,7 @@ func (b *batch[H, S]) check(
 	read func(r *mpack.Reader) (H, error),
 	convert func(d *datum.Datum, v *fv.Vector) error,
 ) (extreme error) {
-	if call.Repeated() { // the list was admitted when it was recorded
+	if call.Replaying() { // the list was admitted when it was recorded
 		return nil
 	}
 	r := call.Args
@@ -147,7 +147,7 @@ func checkNumbers(call *engine.Call, d *datum.Datum, convert func(d *datum.Datum
 	for i := range d.Nums {
 		if !finite.Ok(d.Nums[i].Value) {
 			var e *finite.Error
-			v := fv.NewTrial()
+			v := fv.NewProbe()
 			v.Call = call
 			if err := convert(d, v); errors.As(err, &e) {
 				return e

@@ -47,7 +47,7 @@ func Train[H, S any](t Trainer[H, S]) engine.Handler {
 }
 
 func (b *batch[H, S]) learn(call *engine.Call, t *Trainer[H, S]) (n int, err error) {
-	together := t.Evaluation != nil && !t.OneByOne && !call.Repeated() && !optional.OneByOne(call.Args, call.N)
+	together := t.Evaluation != nil && !t.OneByOne && !call.Replaying() && !optional.OneByOne(call.Args, call.N)
 	r := &call.Args
 	if n, err = r.ArrayHeader(); err != nil {
 		return 0, err
@@ -76,7 +76,7 @@ func (b *batch[H, S]) learn(call *engine.Call, t *Trainer[H, S]) (n int, err err
 			}
 			b.ends[i] = r.Pos() - start
 		}
-		for i := 0; i < m && 1 < n && n <= Chunk && !call.Repeated(); i++ {
+		for i := 0; i < m && 1 < n && n <= Chunk && !call.Replaying(); i++ {
 			if err := checkNumbers(call, &b.data[i], t.Convert); err != nil {
 				return 0, err
 			}
@@ -113,7 +113,7 @@ func (b *batch[H, S]) learnNext(call *engine.Call, t *Trainer[H, S], held *prequ
 		if err := t.Learn(b.heads[i], &b.data[i], &b.vectors[i-from], &b.scratch, batched); err != nil {
 			return err
 		}
-		if t.Evaluation != nil && !call.Repeated() {
+		if t.Evaluation != nil && !call.Replaying() {
 			t.Evaluation.Learned(held, b.heads[i])
 		}
 		call.Learned++

@@ -84,7 +84,7 @@ func (w *watch) ask(ctx context.Context, q question) (*activity.Report, error) {
 // askOriginal returns what a process of the original reports: it does not have the
 // method, but it has answered.
 func (w *watch) askOriginal(q question, call func(method string, params []byte) ([]byte, error)) *activity.Report {
-	report := &activity.Report{Figures: activity.Figures{Active: q.Active}}
+	report := &activity.Report{Metrics: activity.Metrics{Active: q.Active}}
 	method := map[string]string{activity.Server: "get_status", activity.Proxy: "get_proxy_status"}[q.Kind]
 	if method == "" {
 		return report

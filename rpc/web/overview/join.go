@@ -270,7 +270,7 @@ func (p *process) answer(now float64, r *activity.Report) []activity.Sample {
 	}
 	p.Away = slices.DeleteFunc(p.Away, func(a [2]float64) bool { return a[1] < now-memory })
 	p.Away = p.Away[max(0, len(p.Away)-keptPeriods):]
-	p.State, p.Since, p.Error, p.Figures = Up, r.Started, "", r.Figures
+	p.State, p.Since, p.Error, p.Metrics = Up, r.Started, "", r.Metrics
 	if p.Children == nil {
 		p.Children = []activity.Child{}
 	}

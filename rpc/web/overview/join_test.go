@@ -76,7 +76,7 @@ type reports = map[string]*activity.Report
 
 func TestStates(t *testing.T) {
 	agent := func(state, reason string) *activity.Report {
-		return &activity.Report{Figures: activity.Figures{Children: []activity.Child{
+		return &activity.Report{Metrics: activity.Metrics{Children: []activity.Child{
 			{Server: "classifier/test", Addr: "b", State: state, Reason: reason}, {Server: "stat/x", Addr: "z", State: "failed", Reason: "other"},
 		}}}
 	}

@@ -29,7 +29,7 @@ func TestTheLearningServerIsMarked(t *testing.T) {
 	} {
 		var all []Process
 		for _, addr := range ranked {
-			all = append(all, Process{Addr: addr, Kind: activity.Server, State: Up, Figures: activity.Figures{Active: true, LearnsIn: "m"}})
+			all = append(all, Process{Addr: addr, Kind: activity.Server, State: Up, Metrics: activity.Metrics{Active: true, LearnsIn: "m"}})
 		}
 		s := newState(activity.Cluster{})
 		for _, p := range test.change(all) {

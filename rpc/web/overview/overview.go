@@ -71,14 +71,14 @@ type Options struct {
 	Members func(context.Context, activity.Cluster) ([]activity.Process, error)
 
 	Counted  func(method string) bool                 // whether calls of a method are counted; by default, all are
-	Figures  func(context.Context, *activity.Figures) // sets what this package cannot measure
+	Metrics  func(context.Context, *activity.Metrics) // sets what this package cannot measure
 	Unshared func() uint64                            // examples learned since the last MIX
 	Rounds   func() []activity.Round                  // the latest ones, oldest first
 	Lost     func() []activity.Loss                   // servers of the cluster that were lost lately
 }
 
-// Node is the part of a process that reports what it does, and shows its cluster.
-type Node struct {
+// Reporter is the part of a process that reports what it does, and shows its cluster.
+type Reporter struct {
 	recorder
 	ctx  context.Context
 	stop context.CancelFunc
@@ -89,7 +89,7 @@ type Node struct {
 }
 
 // New registers the method get_activity with the server of a process.
-func New(s *rpc.Server, o Options) *Node {
+func New(s *rpc.Server, o Options) *Reporter {
 	if o.Log == nil {
 		o.Log = &activity.Log{}
 	}
@@ -101,8 +101,8 @@ func New(s *rpc.Server, o Options) *Node {
 	}
 	counted := o.Counted
 	o.Counted = func(method string) bool { return method != Method && (counted == nil || counted(method)) }
-	if o.Figures == nil {
-		o.Figures = func(context.Context, *activity.Figures) {}
+	if o.Metrics == nil {
+		o.Metrics = func(context.Context, *activity.Metrics) {}
 	}
 	if o.Unshared == nil {
 		o.Unshared = func() uint64 { return 0 }
@@ -113,7 +113,7 @@ func New(s *rpc.Server, o Options) *Node {
 	if o.Lost == nil {
 		o.Lost = func() []activity.Loss { return nil }
 	}
-	n := &Node{
+	n := &Reporter{
 		recorder: recorder{Options: o, server: s, started: time.Now()},
 		watches:  make(map[activity.Cluster]*watch),
 	}
@@ -124,10 +124,10 @@ func New(s *rpc.Server, o Options) *Node {
 }
 
 // Start starts to record. It does not wait.
-func (n *Node) Start() { n.wg.Go(func() { n.run(n.ctx) }) }
+func (n *Reporter) Start() { n.wg.Go(func() { n.run(n.ctx) }) }
 
 // Close ends all that New and Start have started. Reports are still returned.
-func (n *Node) Close() {
+func (n *Reporter) Close() {
 	n.mu.Lock()
 	n.stop()
 	n.mu.Unlock()
@@ -135,7 +135,7 @@ func (n *Node) Close() {
 }
 
 // getActivity handles the method get_activity.
-func (n *Node) getActivity(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
+func (n *Reporter) getActivity(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 	args := mpack.NewReader(req.Params)
 	if err := args.Tuple(1); err != nil {
 		return out, err
@@ -155,7 +155,7 @@ func (n *Node) getActivity(ctx context.Context, req *rpc.Request, out []byte) ([
 var ErrNoCluster = errors.New("there is no such cluster")
 
 // Choose returns the cluster that a type and a name select. Empty ones select any.
-func (n *Node) Choose(ctx context.Context, typ, name string) (activity.Cluster, error) {
+func (n *Reporter) Choose(ctx context.Context, typ, name string) (activity.Cluster, error) {
 	all, err := n.Clusters(ctx)
 	if err != nil {
 		return activity.Cluster{}, fmt.Errorf("the clusters are not known: %w", err)

@@ -30,13 +30,13 @@ func startServer(t testing.TB, s *rpc.Server) string {
 }
 
 // startNode starts a process whose cluster has these members.
-func startNode(t testing.TB, members ...activity.Process) (*Node, *rpc.Server) {
+func startNode(t testing.TB, members ...activity.Process) (*Reporter, *rpc.Server) {
 	t.Helper()
 	s := rpc.NewServer(rpc.Options{})
 	return startNodeAt(t, s, startServer(t, s), members...), s
 }
 
-func startNodeAt(t testing.TB, s *rpc.Server, addr string, members ...activity.Process) *Node {
+func startNodeAt(t testing.TB, s *rpc.Server, addr string, members ...activity.Process) *Reporter {
 	n := New(s, Options{
 		Kind: activity.Server, Addr: func() string { return addr }, Cluster: here,
 		Members: func(context.Context, activity.Cluster) ([]activity.Process, error) { return members, nil },

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	window      = 10  // seconds that the figures cover
+	window      = 10  // seconds that the metrics cover
 	keptSamples = 180 // one a second
 )
 
@@ -74,7 +74,7 @@ func (r *recorder) sample() {
 func (r *recorder) report(ctx context.Context, since float64) *activity.Report {
 	a := &activity.Report{Started: activity.Seconds(r.started), Samples: []activity.Sample{}, Rounds: []activity.Round{}}
 	a.Children = []activity.Child{}
-	r.Figures(ctx, &a.Figures)
+	r.Metrics(ctx, &a.Metrics)
 	a.Lost = r.Lost()
 	a.Vitals = activity.OwnVitals()
 	a.Unshared, a.Memory = r.Unshared(), procinfo.Memory()

@@ -14,7 +14,7 @@ import (
 
 // CallServers calls a method on all active servers of a cluster. It returns the
 // results of those that answer, or an error if there are none.
-func (n *Node) CallServers(ctx context.Context, of activity.Cluster, method string, params []byte) ([][]byte, error) {
+func (n *Reporter) CallServers(ctx context.Context, of activity.Cluster, method string, params []byte) ([][]byte, error) {
 	members, err := n.Members(ctx, of)
 	if err != nil {
 		return nil, err
@@ -51,7 +51,7 @@ func (n *Node) CallServers(ctx context.Context, of activity.Cluster, method stri
 }
 
 // dial connects to a process, and to this one in memory.
-func (n *Node) dial(ctx context.Context, addr string) (net.Conn, error) {
+func (n *Reporter) dial(ctx context.Context, addr string) (net.Conn, error) {
 	if addr == n.Addr() {
 		return n.server.Dial(&net.TCPAddr{}, cert.Caller{Role: cert.Node})
 	}

@@ -38,7 +38,7 @@ type Process struct {
 	Since float64      `json:"since"` // when it started or, if it is away, has answered last
 	Error string       `json:"error"` // why it is away
 	Away  [][2]float64 `json:"away"`  // periods without an answer in the last ten minutes
-	activity.Figures
+	activity.Metrics
 	Gateway  bool              `json:"gateway,omitempty"`  // it is a proxy that serves all types
 	Learning bool              `json:"learning,omitempty"` // it is the learning server among several
 	Samples  []activity.Sample `json:"samples"`            // one for each second of the last three minutes

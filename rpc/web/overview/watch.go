@@ -31,7 +31,7 @@ var ErrBusy = errors.New("too many pages are open; try again later")
 
 // watch watches one cluster as long as it has listeners.
 type watch struct {
-	node    *Node
+	node    *Reporter
 	cluster activity.Cluster
 	pool    *rpc.Pool
 	first   chan struct{} // closed when there is a view
@@ -67,7 +67,7 @@ type Listener struct {
 
 // Listen starts to watch a cluster. Empty strings select any. The caller must
 // close the Listener.
-func (n *Node) Listen(ctx context.Context, typ, name string) (*Listener, error) {
+func (n *Reporter) Listen(ctx context.Context, typ, name string) (*Listener, error) {
 	cluster, err := n.Choose(ctx, typ, name)
 	if err != nil {
 		return nil, err
@@ -87,7 +87,7 @@ func (n *Node) Listen(ctx context.Context, typ, name string) (*Listener, error) 
 }
 
 // watch returns the watch of a cluster, and starts it if necessary.
-func (n *Node) watch(c activity.Cluster) (*watch, error) {
+func (n *Reporter) watch(c activity.Cluster) (*watch, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.ctx.Err() != nil {

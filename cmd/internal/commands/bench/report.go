@@ -46,12 +46,12 @@ type report struct {
 	Processor   float64        `json:"server_cpu_per_call,omitempty"`
 	Failed      int            `json:"failed"`
 	Errors      map[string]int `json:"errors"`
-	figures
-	Methods []figures `json:"methods"`
+	metrics
+	Methods []metrics `json:"methods"`
 }
 
-// figures are those of one method or all.
-type figures struct {
+// metrics are those of one method or all.
+type metrics struct {
 	Method  string   `json:"method,omitempty"`
 	Calls   int64    `json:"calls"` // without those that failed
 	Rate    float64  `json:"calls_per_second"`
@@ -85,9 +85,9 @@ func newReport(s settings, r *recorder, methods []string, unsent int, cpu time.D
 	for i, h := range r.methods {
 		total.Merge(h)
 		answered += r.answered[i]
-		p.Methods = append(p.Methods, newFigures(methods[i], h, float64(r.answered[i])/elapsed))
+		p.Methods = append(p.Methods, newMetrics(methods[i], h, float64(r.answered[i])/elapsed))
 	}
-	p.figures = newFigures("", total, float64(answered)/elapsed)
+	p.metrics = newMetrics("", total, float64(answered)/elapsed)
 	if answered > 0 {
 		p.Processor = cpu.Seconds() / float64(answered)
 	}
@@ -95,9 +95,9 @@ func newReport(s settings, r *recorder, methods []string, unsent int, cpu time.D
 	return p
 }
 
-func newFigures(method string, h *hdrhistogram.Histogram, rate float64) figures {
+func newMetrics(method string, h *hdrhistogram.Histogram, rate float64) metrics {
 	at := func(q float64) float64 { return time.Duration(min(h.ValueAtPercentile(q), h.Max())).Seconds() }
-	return figures{
+	return metrics{
 		Method: method, Calls: h.TotalCount(), Rate: rate, Mean: h.Mean() / 1e9,
 		P50: at(50), P90: at(90), P99: at(99), P999: at(99.9), Max: time.Duration(h.Max()).Seconds(), Buckets: buckets(h),
 	}
@@ -155,11 +155,11 @@ func (p *report) String() string {
 	return b.String()
 }
 
-// latencyRows returns the table with the figures of each method.
+// latencyRows returns the table with the metrics of each method.
 func (p *report) latencyRows() [][]string {
 	methods := p.Methods
 	if len(methods) > 1 {
-		all := p.figures
+		all := p.metrics
 		all.Method = "all"
 		methods = append(slices.Clone(methods), all)
 	}
@@ -188,7 +188,7 @@ func (p *report) bucketRows() (rows [][]string) {
 	return rows
 }
 
-// explain adds what the figures do not show by themselves.
+// explain adds what the metrics do not show by themselves.
 func (p *report) explain(b *strings.Builder) {
 	if p.Processor > 0 {
 		fmt.Fprintf(b, "\nThe server used %s of processor time for each call.\n", round(p.Processor))

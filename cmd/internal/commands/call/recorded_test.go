@@ -12,9 +12,9 @@ func TestRecordedOutcomes(t *testing.T) {
 		query := stream{request: request{method: "classify", named: true}}
 		code := string(codeOf(err))
 		switch {
-		case update.repeatable(err):
+		case update.retryable(err):
 			return code + ",retry"
-		case query.repeatable(err):
+		case query.retryable(err):
 			return code + ",retry query"
 		}
 		return code

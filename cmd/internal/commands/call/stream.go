@@ -224,7 +224,7 @@ func (s *stream) await(ctx context.Context, l *line, out *bufio.Writer) (result 
 	var began time.Time
 	for pause := retry.FirstPause; ; pause = min(2*pause, retry.LastPause) {
 		result, err = l.receive()
-		if err == nil || s.absent != nil || !s.repeatable(err) {
+		if err == nil || s.absent != nil || !s.retryable(err) {
 			return result, err
 		}
 		if began.IsZero() {
@@ -247,8 +247,8 @@ func (s *stream) await(ctx context.Context, l *line, out *bufio.Writer) (result 
 	}
 }
 
-// repeatable reports whether a call may succeed later, and would count once.
-func (s *stream) repeatable(err error) bool {
+// retryable reports whether a call may succeed later, and would count once.
+func (s *stream) retryable(err error) bool {
 	return outcome.Of(err).Retryable(s.readsOnly() && !errors.Is(err, rpc.ErrTimeout))
 }
 

@@ -63,7 +63,7 @@ func (u uncertain) Replace(ctx context.Context, path string, data []byte, versio
 }
 
 // withLosses has a running server, and four that are away, one of them from the same address.
-var withLosses = manifest.Manifest{Floor: changes.Set{7: 3}, Roster: roster{
+var withLosses = manifest.Manifest{LowWaterMark: changes.VersionVector{7: 3}, Roster: roster{
 	"a": serverA.Member(), "old": serverA.Member(), "b": serverB.Member(),
 	"c1": {Address: "10.0.0.3:9199", Disk: true}, "c2": {Address: "10.0.0.3:9199", Disk: true},
 }}
@@ -93,7 +93,7 @@ func TestForgetServers(t *testing.T) {
 		} else if err != nil || !strings.HasPrefix(report, "forgot the server ") || !strings.Contains(report, "are lost") {
 			t.Errorf("%s: %q, %v", test.names, report, err)
 		}
-		if r, err := s.Read(t.Context()); err != nil || rosterOf(r.Manifest) != test.left || !maps.Equal(r.Floor, withLosses.Floor) {
+		if r, err := s.Read(t.Context()); err != nil || rosterOf(r.Manifest) != test.left || !maps.Equal(r.LowWaterMark, withLosses.LowWaterMark) {
 			t.Errorf("%s: %+v, %v", test.names, r, err)
 		}
 	}
@@ -125,7 +125,7 @@ func TestAcceptLoss(t *testing.T) {
 	if report, err := acceptLoss(t.Context(), s, time.Now()); err != nil || strings.Count(report, "forgot the server") != 4 {
 		t.Errorf("%q, %v", report, err)
 	}
-	if r, err := s.Read(t.Context()); err != nil || rosterOf(r.Manifest) != "a" || len(r.Floor) > 0 || r.Revision != 1 {
+	if r, err := s.Read(t.Context()); err != nil || rosterOf(r.Manifest) != "a" || len(r.LowWaterMark) > 0 || r.Revision != 1 {
 		t.Errorf("%+v, %v", r, err)
 	}
 }

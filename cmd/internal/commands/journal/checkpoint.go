@@ -31,7 +31,7 @@ func CheckpointCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			return store.Repeat(c.Context)
+			return store.Replay(c.Context)
 		},
 	})
 }

@@ -41,7 +41,7 @@ func newStore(dir, id string, log *slog.Logger) (*durable.Store, error) {
 	factory, _ := engines.Lookup(s.service.Type)
 	env := engine.Env{ID: id, Now: time.Now, Log: log}
 	if o.Cluster != "" {
-		env.Cluster, env.Foreign, env.Peers = true, o.Foreign, engine.Alone{}
+		env.Cluster, env.CompatibilityMode, env.Peers = true, o.CompatibilityMode, engine.Alone{}
 	}
 	e, err := factory(parsed, env)
 	if err != nil {
@@ -49,7 +49,7 @@ func newStore(dir, id string, log *slog.Logger) (*durable.Store, error) {
 	}
 	return durable.New(durable.Options{
 		Dir: dir, Service: s.service, Engine: e, Model: new(sync.RWMutex), Config: parsed, Text: text, Now: time.Now, Log: log,
-		Cluster: o.Cluster, Foreign: o.Foreign, Mixing: mix.Repeating,
+		Cluster: o.Cluster, CompatibilityMode: o.CompatibilityMode, Mixing: mix.Replayers,
 	}), nil
 }
 

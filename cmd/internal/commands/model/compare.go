@@ -93,11 +93,11 @@ func (r *run) tallies(pair wanted.Pair) (_ []paired.Tally, pending uint64, err e
 			}
 			mu.Lock()
 			defer mu.Unlock()
-			byRun[tally.Run] = tally
+			byRun[tally.Incarnation] = tally
 		})
 	}
 	calls.Wait()
-	return slices.SortedFunc(maps.Values(byRun), func(a, b paired.Tally) int { return strings.Compare(a.Run, b.Run) }), pending, err
+	return slices.SortedFunc(maps.Values(byRun), func(a, b paired.Tally) int { return strings.Compare(a.Incarnation, b.Incarnation) }), pending, err
 }
 
 func (r *run) tallyOf(ctx context.Context, proxy string, pair wanted.Pair) (tally paired.Tally, err error) {
@@ -135,7 +135,7 @@ func (r *run) compare(o *compareOptions) error {
 	if o.format.JSON() {
 		return json.NewEncoder(r.cli.App.Writer).Encode(c)
 	}
-	lines := [][]string{{"", "EXAMPLES", "MAE", "RMSE"}, figures("current", c.Current), figures("challenger", c.Challenger)}
+	lines := [][]string{{"", "EXAMPLES", "MAE", "RMSE"}, metricCells("current", c.Current), metricCells("challenger", c.Challenger)}
 	if t.Type == "classifier" {
 		lines[0] = []string{"", "EXAMPLES", "ACCURACY", "LOG LOSS"}
 	}
@@ -150,8 +150,8 @@ func (r *run) compare(o *compareOptions) error {
 	return nil
 }
 
-// figures returns the cells of a model's line.
-func figures(role string, f paired.Figures) []string {
+// metricCells returns the cells of a model's line.
+func metricCells(role string, f paired.Metrics) []string {
 	cells := []string{role, fmt.Sprint(f.Examples)}
 	for _, x := range []*float64{f.Accuracy, f.LogLoss, f.MAE, f.RMSE} {
 		if x != nil && f.Examples > 0 {

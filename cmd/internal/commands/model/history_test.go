@@ -241,7 +241,7 @@ func TestReplacedModelGetsAVersionAtOnce(t *testing.T) {
 
 // rewriteManifest writes the manifest of the classifier "main" without a new epoch, as a master does to raise the floor.
 func (s *schedule) rewriteManifest() {
-	path := coord.FloorPath("classifier", "main")
+	path := coord.LowWaterMarkPath("classifier", "main")
 	node, err := s.admin.Get(s.ctx, path)
 	s.check(err)
 	_, err = s.admin.Replace(s.ctx, path, node.Data, node.Version)

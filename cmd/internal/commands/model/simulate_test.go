@@ -135,7 +135,7 @@ func newSchedule(t *testing.T, seed uint64) *schedule {
 	s.check(err)
 	s.version = fmt.Sprint(first.Number)
 	s.restore = s.service.Snapshot(func(path string, n *coord.Node) {
-		if coord.IsFloor(path) {
+		if coord.IsLowWaterMark(path) {
 			n.Data = nil
 		}
 		if r, _ := wanted.Parse(n.Data); path == wanted.Path {

@@ -15,7 +15,7 @@ import (
 )
 
 func server(addr, state string) overview.Process {
-	return overview.Process{Addr: addr, Kind: activity.Server, State: state, Figures: activity.Figures{Active: true}}
+	return overview.Process{Addr: addr, Kind: activity.Server, State: state, Metrics: activity.Metrics{Active: true}}
 }
 
 func TestHeadline(t *testing.T) {

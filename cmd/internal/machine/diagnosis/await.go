@@ -73,7 +73,7 @@ func (w Waiter) until(ctx context.Context, subject string, cluster *backup.Clust
 
 		watches.Add(wanted.Path)
 		if typ, name := cluster.Type, cluster.Name; name != "" {
-			watches.Add(coord.NodesPath(typ, name), coord.ActivesPath(typ, name), coord.FloorPath(typ, name))
+			watches.Add(coord.NodesPath(typ, name), coord.ActivesPath(typ, name), coord.LowWaterMarkPath(typ, name))
 		}
 		wait.Sleep(ctx, awaitPeriod)
 		if wait.Woken(watches.Changed) || wait.Within(ctx, watches.Changed, min(pause-awaitPeriod, time.Until(report))) {

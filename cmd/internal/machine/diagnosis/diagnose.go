@@ -47,7 +47,7 @@ func diagnose(clusters []Observation) (findings []finding) {
 		if o.unreadable != nil {
 			add("", o.unreadable.Error(), "use the release that the servers run. If the record is damaged, restore a backup: "+
 				"jubatus cluster restore --force --no_models FILE. In your own etcd, delete it, and the servers write it again: "+
-				"etcdctl del "+shell.Quote(coord.FloorPath(o.Cluster.Type, o.Cluster.Name)))
+				"etcdctl del "+shell.Quote(coord.LowWaterMarkPath(o.Cluster.Type, o.Cluster.Name)))
 		}
 		if what, do := o.Pending(); what != "" {
 			add("", fmt.Sprintf("%s (%d of %s active)", what, len(o.actives), backup.Count(o.Model.Servers)), do)
@@ -105,7 +105,7 @@ func (o Observation) diagnoseServer(s manifest.Server) (what, do string) {
 	case a.err != nil:
 		return fmt.Sprintf("%s is registered, but does not answer: %v", addr, a.err),
 			"see its log, and check the network between this machine and it. If it hangs, kill it and start it again"
-	case outcome.OfText(reason) == outcome.BelowFloor:
+	case outcome.OfText(reason) == outcome.BelowLowWaterMark:
 		return addr + " does not serve, because it lacks updates that the cluster has acknowledged", o.resolveStuck()
 	case lifecycle != "" && lifecycle != "serving":
 		return transition(addr, a)

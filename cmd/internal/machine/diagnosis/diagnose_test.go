@@ -191,7 +191,7 @@ func TestObserveIsBounded(t *testing.T) {
 		err := errors.Join(coord.Prepare(ctx, c, "stat", "x"), coord.WriteConfig(ctx, c, "stat", "x", []byte("{}")),
 			coord.CreateDirs(ctx, c, coord.NodesPath("stat", "x")))
 		for path, data := range map[string][]byte{
-			coord.FloorPath("stat", "x"): healthy().manifest.Text(), coord.NodePath("stat", "x", serverA.Identity): serverA.Entry(),
+			coord.LowWaterMarkPath("stat", "x"): healthy().manifest.Text(), coord.NodePath("stat", "x", serverA.Identity): serverA.Entry(),
 		} {
 			_, failed := c.Create(ctx, path, data, coord.Persistent)
 			err = errors.Join(err, failed)

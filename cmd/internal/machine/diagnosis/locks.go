@@ -21,7 +21,7 @@ func lockProblems(ctx context.Context, c coord.Coordinator) (problems []ensemble
 	if err != nil {
 		return nil, err
 	}
-	tree, err := coord.Snapshot(ctx, c, []string{coord.Actors, sequenceKeys}, nil)
+	tree, err := coord.Snapshot(ctx, c, []string{coord.Models, sequenceKeys}, nil)
 	if err != nil {
 		return nil, err
 	}

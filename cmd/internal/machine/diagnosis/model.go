@@ -189,10 +189,10 @@ func (o Observation) Failure() *visor.Child {
 
 // Broken reports whether no server can use the model that it has, so that only other data would help.
 func (o Observation) Broken() bool {
-	belowFloor := func(s manifest.Server) bool {
-		return outcome.OfText(o.answers[s.Identity.Addr()].status["lifecycle_reason"]) == outcome.BelowFloor
+	belowLowWaterMark := func(s manifest.Server) bool {
+		return outcome.OfText(o.answers[s.Identity.Addr()].status["lifecycle_reason"]) == outcome.BelowLowWaterMark
 	}
-	return len(o.actives) == 0 && (o.Failure() != nil || slices.ContainsFunc(o.registered, belowFloor))
+	return len(o.actives) == 0 && (o.Failure() != nil || slices.ContainsFunc(o.registered, belowLowWaterMark))
 }
 
 // model returns the type and name by which users know the cluster.

@@ -85,7 +85,7 @@ func Observe(ctx context.Context, c coord.Coordinator, network Network, name str
 
 	tree := c
 	if name == "" {
-		if tree, err = coord.Snapshot(listing, c, []string{coord.Actors, coord.Proxies}, nil); err != nil {
+		if tree, err = coord.Snapshot(listing, c, []string{coord.Models, coord.Proxies}, nil); err != nil {
 			return nil, err
 		}
 	}

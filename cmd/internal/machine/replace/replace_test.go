@@ -123,7 +123,7 @@ func (r *rig) announce(dir, name, data, method string, result []byte) {
 // breakSpam registers a server of spam that cannot use its model.
 func (r *rig) breakSpam() {
 	status := mpack.AppendMapHeader(mpack.AppendRaw(mpack.AppendMapHeader(nil, 1), "server"), 1)
-	status = mpack.AppendRaw(mpack.AppendRaw(status, "lifecycle_reason"), outcome.BelowFloor.Error())
+	status = mpack.AppendRaw(mpack.AppendRaw(status, "lifecycle_reason"), outcome.BelowLowWaterMark.Error())
 	r.announce(coord.NodesPath(typ, "spam"), "127.0.0.1_1", "", "get_status", status)
 }
 

@@ -225,7 +225,7 @@ func (p *Report) evaluate(w io.Writer, candidates []*training.Candidate) {
 		return
 	}
 	counted := best.Score()
-	counted.WriteFigures(w, best.Tested == nil)
+	counted.WriteMetrics(w, best.Tested == nil)
 	which := "the latest rows"
 	if best.Tested != nil {
 		which = "the test"

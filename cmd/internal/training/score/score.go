@@ -294,8 +294,8 @@ func (s *Score) Constant() string {
 	return "the mean alone"
 }
 
-// WriteFigures shows how good the answers were. With learning, it also shows that for the latest ones.
-func (s *Score) WriteFigures(w io.Writer, learning bool) {
+// WriteMetrics shows how good the answers were. With learning, it also shows that for the latest ones.
+func (s *Score) WriteMetrics(w io.Writer, learning bool) {
 	model, baseline := s.Results()
 	name, latest := "Right", ""
 	if s.typ != "classifier" {

@@ -35,7 +35,7 @@ func New(threshold float64, now func() time.Time) *List { return &List{threshold
 // Add records a datum that a call has learned, if it is an anomaly. That replaces an earlier one with
 // its id. Replayed calls are ignored, because their time is unknown. appendReasons may be nil.
 func (l *List) Add(c *engine.Call, id []byte, score float64, d *datum.Datum, appendReasons func([]byte) []byte) {
-	if !(score >= l.threshold) || c.Repeated() {
+	if !(score >= l.threshold) || c.Replaying() {
 		return
 	}
 	l.Remove(id)

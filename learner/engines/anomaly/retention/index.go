@@ -60,7 +60,7 @@ type entry struct {
 	gap     uint64 // the longest recent time between two updates
 	hour    uint32 // of its latest update; 0 if that is unknown
 	updates uint8  // up to mature
-	unmixed bool   // whether this node has updated it since the last MIX
+	unmixed bool   // whether this server has updated it since the last MIX
 }
 
 // Losses counts the updates of which a table has kept nothing, since it was made or cleared.
@@ -112,7 +112,7 @@ func (x *Index) Clear() {
 	x.losses = Losses{}
 }
 
-// Touch records an update by this node, and reports whether the table may have the id.
+// Touch records an update by this server, and reports whether the table may have the id.
 func (x *Index) Touch(id []byte) bool {
 	admitted := x.update(id, 0, true)
 	if !admitted {
@@ -124,7 +124,7 @@ func (x *Index) Touch(id []byte) bool {
 // Merge is like Touch for an id in the result of a MIX, which shows that it has had at least some updates.
 func (x *Index) Merge(id []byte, updates float64) bool {
 	if element := x.entries[string(id)]; element != nil && x.limit != Plain {
-		// The result repeats this node's own updates, which would make regular gaps look irregular.
+		// The result repeats this server's own updates, which would make regular gaps look irregular.
 		if e := element.Value.(*entry); e.unmixed {
 			e.unmixed = false
 			return true
@@ -166,7 +166,7 @@ func (x *Index) update(id []byte, updates float64, local bool) (admitted bool) {
 			return false
 		}
 		element = x.insert(&entry{id: string(id), last: x.clock})
-		if updates > 1 { // its gaps were on other nodes
+		if updates > 1 { // its gaps were on other servers
 			element.Value.(*entry).gap = uint64(x.Len())
 		}
 	}

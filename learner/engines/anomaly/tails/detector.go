@@ -30,12 +30,12 @@ type Detector struct {
 	third   bool // whether it has at least edition 3
 	supplement
 
-	node    uint64   // makes the random numbers of nodes different
+	node    uint64   // makes the random numbers of servers different
 	rescale float64  // the number of rows from which the scales in the sample are outdated
 	saved   *scaling // that of a loaded model, until the sample changes
 }
 
-// NewDetector returns an empty detector, which includes the columns in its model. The nodes of a
+// NewDetector returns an empty detector, which includes the columns in its model. The servers of a
 // cluster must have different names.
 func NewDetector(node string, c *columns.Table) *Detector {
 	m := &Detector{
@@ -164,11 +164,11 @@ func (m *Detector) knows(o *observation, s *Scratch) bool {
 		slices.ContainsFunc(o.strings, func(c category) bool { return !c.identifier && inRows(c.key) })
 }
 
-// Route returns the key for the ring by which the nodes of a cluster find the one that learns a
-// datum, or nil if it has no points of series and any node can learn it. The key is valid until
+// Route returns the key for the ring by which the servers of a cluster find the one that learns a
+// datum, or nil if it has no points of series and any server can learn it. The key is valid until
 // the scratch is used again.
 //
-// It depends only on strings that MIX has shown to be frequent, so all nodes compute the same key.
+// It depends only on strings that MIX has shown to be frequent, so all servers compute the same key.
 // These strings are part of the name of the series, so all points of a series have the same key.
 func (m *Detector) Route(d *datum.Datum, s *Scratch) ([]byte, error) {
 	o, err := m.observe(d, s)
@@ -216,8 +216,8 @@ func (m *Detector) Status(set func(key, value string)) {
 	m.columns.Status(set)
 }
 
-// Mixables returns what nodes share: series, keys, values, the sample, the columns, and from edition 3 on the supplement.
-// Each diff has what a node has learned since the last MIX, in the layout of its part of the model
+// Mixables returns what servers share: series, keys, values, the sample, the columns, and from edition 3 on the supplement.
+// Each diff has what a server has learned since the last MIX, in the layout of its part of the model
 // (docs/internals/formats.md). MIX adds them up. Of the levels of a series, it keeps those with more
 // points, and of the samples, the rows with the smallest priorities.
 func (m *Detector) Mixables() []engine.Mixable {

@@ -46,7 +46,7 @@ func (m *tested) load(packed []byte, from engine.Source) error {
 	return err
 }
 
-// After a MIX, all nodes return the same scores and routes, and nothing that was learned is lost
+// After a MIX, all servers return the same scores and routes, and nothing that was learned is lost
 // or counted twice.
 func TestDetectorMix(t *testing.T) {
 	need.CI(t)
@@ -97,7 +97,7 @@ func TestDetectorMix(t *testing.T) {
 	})
 }
 
-// A glitch on a node that has seen few numbers does not spoil what the others know.
+// A glitch on a server that has seen few numbers does not spoil what the others know.
 func TestGlitchInMix(t *testing.T) {
 	for _, n := range []int{12, 1000} {
 		a, b, r := detector(t, "a", "{}").teach(n, seeded(1)), detector(t, "b", "{}"), seeded(2)
@@ -112,7 +112,7 @@ func TestGlitchInMix(t *testing.T) {
 }
 
 // A loaded detector continues like the saved one, also within the warm-up and within a pause, and
-// a node that joins has what its peer has received through MIX.
+// a server that joins has what its peer has received through MIX.
 func TestDetectorPack(t *testing.T) {
 	for _, n := range []int{0, 7, warmUp, 1000} {
 		m, loaded := plain(t).teach(n, seeded(1)), plain(t)
@@ -138,7 +138,7 @@ func TestDetectorPack(t *testing.T) {
 	}
 }
 
-// Whatever a node or a file sends, the detector is either unchanged or usable.
+// Whatever a server or a file sends, the detector is either unchanged or usable.
 func FuzzDetector(f *testing.F) {
 	for _, n := range []int{3, 30} {
 		m := plain(f).teach(n, seeded(1))

@@ -82,7 +82,7 @@ func TestLinesAreComparedByTheirPatterns(t *testing.T) {
 	}
 }
 
-// A few words do not make their position variable because several nodes have found them.
+// A few words do not make their position variable because several servers have found them.
 func TestWordsCountOnceInMix(t *testing.T) {
 	nodes := []*tested{third(t, "a"), third(t, "b"), third(t, "c")}
 	states := []string{"queued", "started", "paused", "resumed", "done"}

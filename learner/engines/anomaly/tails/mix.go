@@ -8,7 +8,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// Mixables returns what nodes share: series, keys, values and the sample.
+// Mixables returns what servers share: series, keys, values and the sample.
 func (m *Model) Mixables() []engine.Mixable {
 	return []engine.Mixable{m.series, m.keys, m.values, m.samplePart().mixable()}
 }
@@ -55,7 +55,7 @@ func (p samplePart) Unpack(r *mpack.Reader, from engine.Source) (commit func(), 
 	}, d.Err()
 }
 
-// unshared returns the rows that other nodes do not have.
+// unshared returns the rows that other servers do not have.
 func (s *sample) unshared() (rows []*row) {
 	for _, r := range s.rows {
 		if r.own {
@@ -65,7 +65,7 @@ func (s *sample) unshared() (rows []*row) {
 	return rows
 }
 
-// share adds rows that all nodes have. Rows that are not among them stay for the
+// share adds rows that all servers have. Rows that are not among them stay for the
 // next MIX.
 func (p samplePart) share(rows []*row) {
 	for _, r := range rows {
@@ -74,7 +74,7 @@ func (p samplePart) share(rows []*row) {
 	p.scale(&Scratch{})
 }
 
-// union returns the sample from the rows of two nodes.
+// union returns the sample from the rows of two servers.
 func union(a, b []*row) []*row {
 	s := sample{slices.Clone(a)}
 	for _, r := range b {

@@ -22,7 +22,7 @@ type failer interface {
 // mixer is the model of either edition.
 type mixer interface{ Mixables() []engine.Mixable }
 
-// diffs returns what a node sends.
+// diffs returns what a server sends.
 func diffs(m mixer) (list [][]byte) {
 	for _, part := range m.Mixables() {
 		list = append(list, part.Diff(nil))
@@ -79,7 +79,7 @@ func scores(m *Model) (list []float64) {
 	return list
 }
 
-// near returns an error if scores differ. Nodes do not update the scales of their
+// near returns an error if scores differ. Servers do not update the scales of their
 // samples at the same time, so they may differ a little.
 func near(a, b []float64) error {
 	for i := range a {
@@ -90,7 +90,7 @@ func near(a, b []float64) error {
 	return nil
 }
 
-// After a MIX, all nodes return the same scores, and nothing that was learned is
+// After a MIX, all servers return the same scores, and nothing that was learned is
 // lost or counted twice.
 func TestMix(t *testing.T) {
 	t.Parallel()
@@ -148,7 +148,7 @@ func TestMix(t *testing.T) {
 	})
 }
 
-// Three nodes that each learn a third of the data detect as much as one that learns
+// Three servers that each learn a third of the data detect as much as one that learns
 // everything.
 func TestMixIsAsAccurate(t *testing.T) {
 	detect := func(names ...string) (auc float64) {
@@ -208,7 +208,7 @@ func taught(n int) *Model {
 	return m
 }
 
-// A loaded model returns the same scores, and a node that joins has what its peer
+// A loaded model returns the same scores, and a server that joins has what its peer
 // has received through MIX.
 func TestPack(t *testing.T) {
 	m := taught(1000)
@@ -231,7 +231,7 @@ func TestPack(t *testing.T) {
 	}
 }
 
-// Whatever a node or a file sends, the model is either unchanged or usable.
+// Whatever a server or a file sends, the model is either unchanged or usable.
 func FuzzModel(f *testing.F) {
 	m := taught(20)
 	f.Add(-1, m.Pack(nil))

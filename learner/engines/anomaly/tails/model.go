@@ -29,14 +29,14 @@ type Model struct {
 	sample sample
 	budget retention.Budget
 
-	node    uint64  // makes the random numbers of nodes different
+	node    uint64  // makes the random numbers of servers different
 	rescale float64 // the number of data from which the scales in the sample are outdated
 }
 
 // allData is the row of Model.keys for all data. It is never forgotten.
 var allData = []byte{}
 
-// New returns an empty model. The nodes of a cluster must have different names.
+// New returns an empty model. The servers of a cluster must have different names.
 func New(node string) *Model {
 	m := &Model{
 		series: newTable(usualSeries, series.updates, shared.Kind[series]{Merge: mergeSeries, Append: appendSeries, Read: readSeries}),
@@ -106,7 +106,7 @@ func (m *Model) Learn(d *datum.Datum, now time.Time, s *Scratch) float64 {
 // IsPoint reports whether a datum is a point of a series: one number.
 func IsPoint(d *datum.Datum) bool { return len(d.Nums) == 1 && len(d.Strings)+len(d.Binaries) == 0 }
 
-// random returns the n-th random number of a node, between 0 and 1.
+// random returns the n-th random number of a server, between 0 and 1.
 func random(node uint64, n float64) float64 {
 	return (float64(mixed(node^uint64(n)*0x9e3779b97f4a7c15)>>11) + 0.5) / (1 << 53)
 }

@@ -83,7 +83,7 @@ func looksVariable(word []byte) bool {
 	return bytes.ContainsAny(word, `0123456789/\@`)
 }
 
-// wordsAfter returns how many different words have at least followed the beginning of a pattern. Nodes mostly find the same
+// wordsAfter returns how many different words have at least followed the beginning of a pattern. Servers mostly find the same
 // words, so the highest of their counts is used instead of the sum.
 func (m *Detector) wordsAfter(prefix id, s *Scratch) float64 {
 	p := m.prefixes.parts(s.id(prefix))

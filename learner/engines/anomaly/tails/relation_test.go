@@ -140,7 +140,7 @@ func TestRelationsDuringExpectedPeaks(t *testing.T) {
 	}
 }
 
-// Nodes learn a relation together, also one that has seen no row, and agree after a MIX.
+// Servers learn a relation together, also one that has seen no row, and agree after a MIX.
 func TestRelationsInMix(t *testing.T) {
 	nodes, r := []*tested{third(t, "a"), third(t, "b"), third(t, "idle")}, seeded(1)
 	for i := range 1200 {
@@ -173,7 +173,7 @@ func TestRelationsAreLimited(t *testing.T) {
 	}
 }
 
-// Whatever a node or a file sends in edition 3, the detector stays usable.
+// Whatever a server or a file sends in edition 3, the detector stays usable.
 func FuzzSupplement(f *testing.F) {
 	teach := func(m *tested, n int) *tested {
 		r := seeded(1)

@@ -17,7 +17,7 @@ type row struct {
 	priority float64 // the smallest ones stay
 	at       float64 // the number of data before it
 	features []feature
-	own      bool // other nodes do not have it yet
+	own      bool // other servers do not have it yet
 }
 
 const (
@@ -43,7 +43,7 @@ func (s *sample) add(features []feature, at, random float64) {
 func priority(at, random float64) float64 { return math.Log(-math.Log(random)) - at/memory }
 
 // insert adds a row and removes the last one if there are too many. Of rows with
-// the same priority, which are equal, it keeps one that other nodes have, too.
+// the same priority, which are equal, it keeps one that other servers have, too.
 func (s *sample) insert(r *row) {
 	i, ok := slices.BinarySearchFunc(s.rows, r.priority, func(r *row, p float64) int { return cmp.Compare(r.priority, p) })
 	if ok {

@@ -39,12 +39,12 @@ const (
 type series struct {
 	points float64 // all points ever
 	quiet  float64 // the number of points until which no anomaly is reported
-	levels *levels // never changed after the series has been sent to other nodes
+	levels *levels // never changed after the series has been sent to other servers
 	odd    [views]tail
 }
 
-// mergeSeries returns what two nodes have learned together. The levels are those of the
-// node that has seen more of the series.
+// mergeSeries returns what two servers have learned together. The levels are those of the
+// server that has seen more of the series.
 func mergeSeries(a, b series) series {
 	s := series{points: addCounts(a.points, b.points), quiet: max(a.quiet, b.quiet), levels: latest(a.levels, b.levels)}
 	for v := range s.odd {

@@ -9,7 +9,7 @@ import (
 
 // stream is what a Detector knows about a series.
 type stream struct {
-	track *track // never changed after the stream has been sent to other nodes
+	track *track // never changed after the stream has been sent to other servers
 	odd   [views]tail
 }
 
@@ -36,7 +36,7 @@ type track struct {
 // must be to raise another one during the pause.
 const escalation = 2
 
-// mergeStreams returns what two nodes have learned together. The track is that of the node that
+// mergeStreams returns what two servers have learned together. The track is that of the server that
 // has seen more of the series.
 func mergeStreams(a, b stream) stream {
 	s := stream{track: longer(a.track, b.track)}

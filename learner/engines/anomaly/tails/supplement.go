@@ -17,7 +17,7 @@ type supplement struct {
 	habits    *store[habit]    // by series
 	relations *table[relation] // by the name of their series, or allRows
 	prefixes  *table[float64]  // how many different words have followed the beginning of a pattern
-	incidents incidents        // of the rows that this node has learned
+	incidents incidents        // of the rows that this server has learned
 
 	// legacy is set for a model that was stored without a supplement. One can double its size, and changes which data raise
 	// alarms. So the model stays without, even after clear, until a MIX shows that its cluster has one.

@@ -90,7 +90,7 @@ func (t *table[V]) update(id []byte) *shared.Parts[V] {
 	return &t.discarded
 }
 
-// own is like update, and returns only what this node has learned since the last MIX.
+// own is like update, and returns only what this server has learned since the last MIX.
 func (t *table[V]) own(id []byte) *V { return &t.update(id)[2] }
 
 func (t *table[V]) clear() {

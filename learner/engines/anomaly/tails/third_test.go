@@ -73,7 +73,7 @@ func TestSteadyKeysDoNotRestart(t *testing.T) {
 	}
 }
 
-// Nodes fill a window together, and what a key has forgotten does not come back from a node that was away.
+// Servers fill a window together, and what a key has forgotten does not come back from a server that was away.
 func TestKeyRestartsInMix(t *testing.T) {
 	need.Sequential(t)
 	need.Extra(t)

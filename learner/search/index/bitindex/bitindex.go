@@ -1,6 +1,6 @@
 // Package bitindex stores bit signatures of rows by id, and finds the rows
 // whose signatures are most similar to a given one. It has two parts: the
-// common rows, which all nodes have, and the rows that this node has set or
+// common rows, which all servers have, and the rows that this server has set or
 // removed since the last MIX. The recommender uses it for the methods lsh and
 // minhash.
 package bitindex

@@ -40,7 +40,7 @@ type Index struct {
 }
 
 // content is the part of an index that is saved in models. It has two parts:
-// the common one, which all nodes have, and the diff, which this node has
+// the common one, which all servers have, and the diff, which this server has
 // changed since the last MIX. Without a cluster, everything is in the diff.
 type content struct {
 	features *numbering.Numbering
@@ -116,7 +116,7 @@ func (x *Index) Set(id []byte, q *signature.Query) error {
 	return nil
 }
 
-// origin is a feature of rows that have no other, so that they exist on other nodes
+// origin is a feature of rows that have no other, so that they exist on other servers
 // and in models, too. Its value is too small to change a distance.
 var origin = []byte("\x00")
 

@@ -311,8 +311,8 @@ func TestAgainstMaps(t *testing.T) {
 	})
 }
 
-// Nodes that write different rows have all of them after a mix; what comes
-// between is there after the next. A row that two nodes have written alike
+// Servers that write different rows have all of them after a mix; what comes
+// between is there after the next. A row that two servers have written alike
 // counts once.
 func TestMix(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
@@ -323,7 +323,7 @@ func TestMix(t *testing.T) {
 			v := drawVector(t, 1)
 			remove := rapid.IntRange(0, 3).Draw(t, "remove") == 0
 			for i, x := range nodes {
-				// Each row has two homes.
+				// Each row has two owners.
 				if i == int(id[len(id)-1])%3 {
 					continue
 				}

@@ -31,7 +31,7 @@ type sent struct {
 }
 
 // SetUnlearner sets the unlearner that limits the rows received from other
-// nodes. Put stores only rows that it accepts, and the unlearner may remove
+// servers. Put stores only rows that it accepts, and the unlearner may remove
 // others.
 func (x *Index) SetUnlearner(u unlearner.Unlearner) { x.unlearner = u }
 
@@ -164,7 +164,7 @@ func (p *payload) readNorms(d *mpack.Decoder) {
 // Put implements engine.Mixable. Changes since Diff stay in the diff.
 //
 // In the payload, differences of norms are summed, which counts equal changes
-// by two nodes twice. Differences that do not match the values are therefore
+// by two servers twice. Differences that do not match the values are therefore
 // ignored.
 func (x *Index) Put(r *mpack.Reader) (ok bool, err error) {
 	p, err := readPayload(r)
@@ -364,7 +364,7 @@ type fold struct {
 	norms          map[string]float64
 }
 
-// NewFold implements engine.Mixable. Values of later nodes replace those of
+// NewFold implements engine.Mixable. Values of later servers replace those of
 // earlier ones, and differences of norms are added.
 func (x *Index) NewFold() engine.Fold {
 	return &fold{features: numbering.New(), rows: numbering.New(), norms: map[string]float64{}}

@@ -22,7 +22,7 @@ type sharing struct {
 }
 
 // SetUnlearner sets the unlearner that limits the rows received from other
-// nodes. Put stores only rows that it accepts, and the unlearner may remove
+// servers. Put stores only rows that it accepts, and the unlearner may remove
 // others.
 func (x *Rows) SetUnlearner(u unlearner.Unlearner) { x.unlearner = u }
 
@@ -116,7 +116,7 @@ func readPayload(r *mpack.Reader, s *Shape) (payload, error) {
 }
 
 // Put implements engine.Mixable. Changes since Diff stay in the diff. If the
-// mixed diff lacks some of this node's diff, it does not include it, and all of
+// mixed diff lacks some of this server's diff, it does not include it, and all of
 // the diff stays. Removals stay until a mixed diff contains them.
 func (x *Rows) Put(r *mpack.Reader) (ok bool, err error) {
 	p, err := readPayload(r, x.shape)
@@ -259,10 +259,10 @@ func (x *Rows) put(id string, removed bool, record []uint64) bool {
 	return true
 }
 
-// fold merges the diffs of several nodes.
+// fold merges the diffs of several servers.
 type fold struct{ payload }
 
-// NewFold implements engine.Mixable. For every row, the record of the last node
+// NewFold implements engine.Mixable. For every row, the record of the last server
 // that has one is used.
 func (x *Rows) NewFold() engine.Fold { return &fold{newPayload(x.shape)} }
 

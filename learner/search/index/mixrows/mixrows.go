@@ -1,9 +1,9 @@
-// Package mixrows stores rows that nodes share through MIX. Each row has an id
+// Package mixrows stores rows that servers share through MIX. Each row has an id
 // and a record, a fixed number of words whose meaning is up to the caller. The
 // records are contiguous in memory, for fast scans.
 //
-// There are two parts: the common one, which all nodes have, and the diff, with
-// the rows that this node has set or removed since the last MIX. Without a
+// There are two parts: the common one, which all servers have, and the diff, with
+// the rows that this server has set or removed since the last MIX. Without a
 // cluster, all rows are in the diff. A row in the diff overrides the common row
 // with the same id, and a row that the diff has removed does not exist.
 //
@@ -85,7 +85,7 @@ func (x *Rows) Remove(id []byte) bool {
 	return true
 }
 
-// Clear removes all rows on this node. The removals are not shared.
+// Clear removes all rows on this server. The removals are not shared.
 func (x *Rows) Clear() {
 	x.markAllRemoved()
 	x.Content = x.NewContent()

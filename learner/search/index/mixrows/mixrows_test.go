@@ -219,7 +219,7 @@ func TestClearWhileMixing(t *testing.T) {
 	want(t, y, rows{"a": 1, "b": 2, "c": 1})
 }
 
-// Whatever nodes do during mixes, with or without them: once all are quiet,
+// Whatever servers do during mixes, with or without them: once all are quiet,
 // what a row was last set to by its only owner is what all have.
 func TestNothingIsLost(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {

@@ -9,7 +9,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 )
 
-// times has when values were set and rows were removed, so that nodes can merge their copies of
+// times has when values were set and rows were removed, so that servers can merge their copies of
 // a row. Times are in nanoseconds since 1970; 0 is unknown.
 type times struct {
 	set          map[string]Times

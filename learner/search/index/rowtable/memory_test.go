@@ -14,7 +14,7 @@ import (
 )
 
 // Rows take at most twice the bytes of their signatures and ids: own ones that
-// were set once, and those that nodes have got of each other. Rows that are
+// were set once, and those that servers have got of each other. Rows that are
 // set again in another order take 4 bytes more for their versions, whether
 // they are own ones or not.
 func TestMemory(t *testing.T) {

@@ -13,33 +13,33 @@ import (
 
 // sharing is the state of a table for MIX.
 type sharing struct {
-	// Admit, if set, reports whether to accept a row of another node. It may
+	// Admit, if set, reports whether to accept a row of another server. It may
 	// delete other rows of the table.
 	Admit func(id []byte) bool
-	// Changed, if set, is called after rows of other nodes have been stored.
+	// Changed, if set, is called after rows of other servers have been stored.
 	Changed func()
 
 	// marks are the times up to which the rows of each owner have been
 	// received, + 1. Peers receive them and send later rows.
 	marks []uint64
-	// shared is the time up to which all nodes have this node's rows, + 1.
+	// shared is the time up to which all servers have this server's rows, + 1.
 	shared uint64
 
 	sending bool                // between Diff and Put
-	sent    uint64              // the time up to which this node's rows were sent, + 1
-	deleted map[string]struct{} // this node's rows that were deleted since
+	sent    uint64              // the time up to which this server's rows were sent, + 1
+	deleted map[string]struct{} // this server's rows that were deleted since
 	cleared bool                // whether all rows were deleted since
 
-	// removals are the times at which this node has removed rows since the last
+	// removals are the times at which this server has removed rows since the last
 	// MIX, or nil if it does not share that.
 	removals map[string]uint64
-	// Removed, if set, is called for each row that another node has removed.
+	// Removed, if set, is called for each row that another server has removed.
 	Removed func(id []byte)
 
 	puts uint64
 }
 
-// ShareRemovals makes Remove remove rows on all nodes, at the next MIX. The format of
+// ShareRemovals makes Remove remove rows on all servers, at the next MIX. The format of
 // messages is an extension of the original's. Push mixers do not support it.
 func (t *Table) ShareRemovals() { t.removals = map[string]uint64{} }
 
@@ -68,7 +68,7 @@ func (t *Table) markAllDeleted() {
 // Version implements engine.Mixable.
 func (t *Table) Version() uint64 { return t.puts }
 
-// Diff implements engine.Mixable: a raw with the rows that other nodes may
+// Diff implements engine.Mixable: a raw with the rows that other servers may
 // lack, [[id, [[owner], time], [value…]]…] in the order of the table. Rows that were
 // removed follow, without values.
 func (t *Table) Diff(b []byte) []byte {
@@ -148,7 +148,7 @@ func (t *Table) appendRow(b []byte, row int, writers []vectorWriter) []byte {
 	return b
 }
 
-// record is a row received from another node. Its memory is reused.
+// record is a row received from another server. Its memory is reused.
 type record struct {
 	id, owner []byte
 	clock     uint64
@@ -233,8 +233,8 @@ func (t *Table) Put(r *mpack.Reader) (ok bool, err error) {
 // Push implements engine.Pusher.
 func (t *Table) Push(r *mpack.Reader) error { return t.enter(r, false) }
 
-// enter stores rows of other nodes, or none if any is invalid. With echo, they
-// may include rows that this node has sent.
+// enter stores rows of other servers, or none if any is invalid. With echo, they
+// may include rows that this server has sent.
 func (t *Table) enter(r *mpack.Reader, echo bool) error {
 	dry := *r
 	n, err := check(&dry, t.format())
@@ -257,7 +257,7 @@ func (t *Table) enter(r *mpack.Reader, echo bool) error {
 			t.marks = marks
 		}
 	}()
-	removed := map[string]uint64{} // by nodes of this message
+	removed := map[string]uint64{} // by servers of this message
 	for range n {
 		x.read(d, t.format())
 		if err := t.enterRow(&x, echo, removed); err != nil {
@@ -330,8 +330,8 @@ func (t *Table) enterRow(x *record, echo bool, removed map[string]uint64) error 
 	return nil
 }
 
-// enterRemoval removes a row that a node has removed, unless it was set again later.
-// When a removal of this node returns, all others have it.
+// enterRemoval removes a row that a server has removed, unless it was set again later.
+// When a removal of this server returns, all others have it.
 func (t *Table) enterRemoval(x *record, own bool) {
 	if clock, ok := t.removals[string(x.id)]; ok && own && clock == x.clock {
 		delete(t.removals, string(x.id))
@@ -346,14 +346,14 @@ func (t *Table) enterRemoval(x *record, own bool) {
 	}
 }
 
-// fold concatenates the rows of several nodes.
+// fold concatenates the rows of several servers.
 type fold struct {
 	format format
 	n      int
 	rows   []byte
 }
 
-// NewFold implements engine.Mixable. The result contains the rows of all nodes,
+// NewFold implements engine.Mixable. The result contains the rows of all servers,
 // in order.
 func (t *Table) NewFold() engine.Fold { return &fold{format: t.format()} }
 

@@ -54,7 +54,7 @@ func (t *Table) rows() map[string]uint64 {
 	return m
 }
 
-// Whatever nodes set during mixes, with or without them, after the last mix all
+// Whatever servers set during mixes, with or without them, after the last mix all
 // have all of it.
 func TestNothingIsLost(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
@@ -76,7 +76,7 @@ func TestNothingIsLost(t *testing.T) {
 		}
 		for range rapid.IntRange(0, 8).Draw(t, "rounds") {
 			write()
-			// Nodes that respond too late keep their diff for the next mix.
+			// Servers that respond too late keep their diff for the next mix.
 			folded := rapid.IntRange(0, nodes).Draw(t, "folded")
 			fold := collect(t, tables[:folded])
 			for _, table := range tables[folded:] {
@@ -143,7 +143,7 @@ func TestDeleteWhileMixing(t *testing.T) {
 }
 
 // A model that is loaded between Diff and Put is offered to all, and what is
-// put then is there, too, whichever node wrote it.
+// put then is there, too, whichever server wrote it.
 func TestLoadWhileMixing(t *testing.T) {
 	a, b, saved := small("a"), small("b"), small("a")
 	tables := []*Table{a, b}
@@ -160,7 +160,7 @@ func TestLoadWhileMixing(t *testing.T) {
 	}
 }
 
-// After clear on all nodes, new rows are mixed.
+// After clear on all servers, new rows are mixed.
 func TestMixAfterClear(t *testing.T) {
 	a, b := small("a"), small("b")
 	for i := range 6 {
@@ -196,7 +196,7 @@ func TestPutRules(t *testing.T) {
 			t.Errorf("version %d", table.Version())
 		}
 	}
-	// Of the same time, the last of the nodes wins.
+	// Of the same time, the last of the servers wins.
 	a.set("z", 5)
 	b.set("z", 6)
 	mix(t, a, b)
@@ -227,7 +227,7 @@ func TestHooks(t *testing.T) {
 	}
 }
 
-// Nodes that only push and pull receive all rows of each other, and what they
+// Servers that only push and pull receive all rows of each other, and what they
 // say they have is what they have.
 func TestPushAndPull(t *testing.T) {
 	a, b := New("127.0.0.1_21211", Bits(64)), New("127.0.0.1_21212", Bits(64))

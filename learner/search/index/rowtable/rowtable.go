@@ -1,5 +1,5 @@
-// Package rowtable stores rows that nodes share. Each row has an id, typed
-// columns, and a version: the node that last set the row, and when. The columns
+// Package rowtable stores rows that servers share. Each row has an id, typed
+// columns, and a version: the server that last set the row, and when. The columns
 // are contiguous in memory, for fast scans.
 //
 // Rows are numbered from 0 to n-1 in the order in which they were added. When
@@ -216,7 +216,7 @@ func (c *column) grow(schema Column) {
 	clear(c.words[n:])
 }
 
-// Remove removes the row with an id on this node and reports whether there was
+// Remove removes the row with an id on this server and reports whether there was
 // one.
 func (t *Table) Remove(id []byte) bool {
 	row := t.ids.Find(id)
@@ -232,7 +232,7 @@ func (t *Table) Remove(id []byte) bool {
 	return true
 }
 
-// Evict removes the row with an id, if there is one. Unlike Remove, it never affects other nodes.
+// Evict removes the row with an id, if there is one. Unlike Remove, it never affects other servers.
 func (t *Table) Evict(id []byte) {
 	if row, ok := t.Find(id); ok {
 		t.drop(row)

@@ -1,6 +1,6 @@
 // Package signature computes short bit signatures of feature vectors, by
 // random projection (Charikar, STOC 2002) or weighted minhash, and compares
-// them. The signatures are the same as the original's, so that nodes and model
+// them. The signatures are the same as the original's, so that servers and model
 // files of both implementations can be used together.
 //
 // Bit j of a signature is bit j mod 64, from the least significant, of word j

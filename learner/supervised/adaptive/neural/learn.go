@@ -72,7 +72,7 @@ func (n *Network) train(p *pass) {
 	n.trained++
 	n.own.trained++
 	replays := int(min(max(300/math.Sqrt(age), 2), 12))
-	if n.shared { // MIX averages the progress of nodes instead of adding it
+	if n.shared { // MIX averages the progress of servers instead of adding it
 		replays *= 2
 	}
 	for i := range replays {

@@ -6,8 +6,8 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// A diff has the format of a model, with weights only if the node has changed them. The result of a
-// MIX replaces the weights of every node. A node then learns those of its rows again that the result
+// A diff has the format of a model, with weights only if the server has changed them. The result of a
+// MIX replaces the weights of every server. A server then learns those of its rows again that the result
 // lacks, so each row counts once.
 
 var (
@@ -18,12 +18,12 @@ var (
 // progress counts the rows that have been compared with their answers, and those that the weights have learned.
 type progress struct{ seen, trained float64 }
 
-// exchange is a node's part in MIX. Rows are counted as by ring.added.
+// exchange is a server's part in MIX. Rows are counted as by ring.added.
 type exchange struct {
 	mixed uint64 // the rows that the last result has
 
-	unsettled uint64 // the rows of all nodes since settling was last set
-	settling  uint64 // in how many more rounds the node replays its ring if it has no new rows
+	unsettled uint64 // the rows of all servers since settling was last set
+	settling  uint64 // in how many more rounds the server replays its ring if it has no new rows
 
 	waiting  bool // whether the next result has what was sent
 	sent     progress
@@ -37,7 +37,7 @@ func (n *Network) Version() uint64 { return n.version }
 func (n *Network) ResetVersion() { n.version = 0 }
 
 // Diff implements engine.Mixable. A diff has the layout of a model (docs/internals/formats.md), without
-// weights if the node has trained no row. MIX weights the nodes' weights by the rows that they have
+// weights if the server has trained no row. MIX weights the servers' weights by the rows that they have
 // trained, and their shares by the rows that they have seen.
 func (n *Network) Diff(b []byte) []byte {
 	n.waiting, n.sent, n.sentRows = true, n.own, n.trained
@@ -51,8 +51,8 @@ func (n *Network) Diff(b []byte) []byte {
 	return diff.append(b)
 }
 
-// An average of networks has made the progress of one node, not that of all. When rows stop coming after
-// they have added much to the model, the nodes catch up in some more rounds, each with replays of their rings.
+// An average of networks has made the progress of one server, not that of all. When rows stop coming after
+// they have added much to the model, the servers catch up in some more rounds, each with replays of their rings.
 const (
 	settlingRounds = 3
 	settlingShare  = 16  // much is at least this fraction of all rows: 1/16
@@ -170,7 +170,7 @@ func (w *weights) approach(other *weights, share float32) {
 
 // Append implements engine.Fold. Networks that have learned most of what they know on their own have
 // given their units different meanings, and their average would be worse than each. The result then
-// has the weights of the busiest node.
+// has the weights of the busiest server.
 func (f *fold) Append(b []byte) []byte {
 	result := model{weights: f.average, rows: f.before + f.sum.seen, trust: f.trust, version: f.version, own: f.sum}
 	if f.sum.trained > 1000+4*f.before {

@@ -26,13 +26,13 @@ type Network struct {
 // model is what is saved and mixed.
 type model struct {
 	weights
-	rows    float64 // that all nodes have learned
+	rows    float64 // that all servers have learned
 	trust   trust
 	version uint64
 	own     progress // since the last MIX
 }
 
-// local is what stays on a node.
+// local is what stays on a server.
 type local struct {
 	ring    ring
 	target  Scale  // the latest one of a regression

@@ -129,7 +129,7 @@ func TestRingIsBounded(t *testing.T) {
 	}
 }
 
-// mix makes a MIX of the diffs of some nodes, and calls between before all nodes get the result.
+// mix makes a MIX of the diffs of some servers, and calls between before all servers get the result.
 func mix(t *testing.T, nodes []*Network, senders int, between func()) (size int) {
 	t.Helper()
 	f := nodes[0].NewFold()

@@ -59,7 +59,7 @@ func (n *Network) train(p *Pass, c *Context) {
 	n.trained++
 	n.own.trained++
 	haste := min(300/math.Sqrt(age), 12)
-	if n.shared && age < longest { // MIX averages the progress of nodes instead of adding it, which a young network lacks
+	if n.shared && age < longest { // MIX averages the progress of servers instead of adding it, which a young network lacks
 		haste *= 2
 	}
 	replays := max(int(haste), 2)

@@ -6,19 +6,19 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// The result of a MIX is added to the weights that all nodes had after the one before, and replaces those of every node.
-// A node then learns those of its rows again that the result lacks, so each row counts once. A node whose diff is the
+// The result of a MIX is added to the weights that all servers had after the one before, and replaces those of every server.
+// A server then learns those of its rows again that the result lacks, so each row counts once. A server whose diff is the
 // whole result keeps its weights instead, because they already are that result plus those rows.
 
 // progress counts the rows that have arrived, and those that the weights have learned.
 type progress struct{ seen, trained float64 }
 
-// exchange is a node's part in MIX. Rows are counted as by ring.added.
+// exchange is a server's part in MIX. Rows are counted as by ring.added.
 type exchange struct {
 	mixed uint64 // the rows that the last result has
 
-	unsettled uint64 // the rows of all nodes since settling was last set
-	settling  uint64 // in how many more rounds the node replays its ring if it has no new rows
+	unsettled uint64 // the rows of all servers since settling was last set
+	settling  uint64 // in how many more rounds the server replays its ring if it has no new rows
 
 	sent     progress
 	sentRows uint64
@@ -26,14 +26,14 @@ type exchange struct {
 	lacksWeights bool // the last result had rows, and no weights
 }
 
-// Diff is the network of a node or the result of a MIX. It has only what has changed.
+// Diff is the network of a server or the result of a MIX. It has only what has changed.
 type Diff struct {
 	delta
 	rows float64
 	own  progress
 }
 
-// Diff returns the node's diff. It changes nothing that queries read.
+// Diff returns the server's diff. It changes nothing that queries read.
 func (n *Network) Diff(c *Context) *Diff {
 	n.sent, n.sentRows = n.own, n.trained
 	n.unsent = decay{}
@@ -52,7 +52,7 @@ func (n *Network) Diff(c *Context) *Diff {
 }
 
 // holdsBack reports whether the next diff leaves out what the weights have learned. Even one row changes most weights, and
-// every node writes each result to its disk. So while a few rows keep coming, they share a diff. A diff without new rows
+// every server writes each result to its disk. So while a few rows keep coming, they share a diff. A diff without new rows
 // holds nothing back.
 func (n *Network) holdsBack() bool {
 	const least, most = 32, 256 // rows that share a diff
@@ -60,14 +60,14 @@ func (n *Network) holdsBack() bool {
 	return n.own.seen > 0 && n.own.trained > 0 && n.own.trained < enough
 }
 
-// HeldBack reports whether a node may have weights that the last result lacks. A MIX without new rows shares them.
+// HeldBack reports whether a server may have weights that the last result lacks. A MIX without new rows shares them.
 func (n *Network) HeldBack() bool {
-	// Checkpoints do not have lacksWeights, so a restarted node only knows of its own weights.
+	// Checkpoints do not have lacksWeights, so a restarted server only knows of its own weights.
 	return n.lacksWeights || n.own.seen == 0 && n.own.trained > 0
 }
 
-// An average of networks has made the progress of one node, not that of all. When rows stop coming after
-// they have added much to the model, the nodes catch up in some more rounds, each with replays of their rings.
+// An average of networks has made the progress of one server, not that of all. When rows stop coming after
+// they have added much to the model, the servers catch up in some more rounds, each with replays of their rings.
 const (
 	settlingRounds = 3
 	settlingShare  = 16  // much is at least this fraction of all rows: 1/16
@@ -94,7 +94,7 @@ func (n *Network) settled(c *Context) *weights {
 
 // Put adds the result of a MIX. numbers has the own label for each of the result, or -1, and is nil for a
 // regression. included reports whether the result has the last diff, and alone whether it has no rows of other
-// nodes. outdated reports whether a replay of the ring could undo what the result has learned.
+// servers. outdated reports whether a replay of the ring could undo what the result has learned.
 func (n *Network) Put(result *Diff, numbers []int, included, alone, outdated bool) {
 	n.unsettled += uint64(result.own.seen)
 	if much := max(settlingLeast, result.rows/settlingShare); outdated {
@@ -145,7 +145,7 @@ func (f *Fold) Add(d *Diff, numbers []int) {
 
 // Result returns the average. Networks that have learned most of what they know on their own have given
 // their units different meanings, and their average would be worse than each. The result then has the
-// weights of the busiest node.
+// weights of the busiest server.
 func (f *Fold) Result() *Diff {
 	result := &Diff{f.busiest.delta, f.before + f.sum.seen, f.sum}
 	if f.sum.trained <= 1000+4*f.before {

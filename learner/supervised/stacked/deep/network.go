@@ -23,12 +23,12 @@ type Network struct {
 	shared bool
 	weights
 	base weights  // after the last MIX
-	rows float64  // that all nodes have given to it
+	rows float64  // that all servers have given to it
 	own  progress // since the last MIX
 	local
 }
 
-// local is what stays on a node.
+// local is what stays on a server.
 type local struct {
 	ring    ring
 	trained uint64 // the rows of the ring, counted as by ring.added, that the weights have learned

@@ -18,7 +18,7 @@ type Table struct {
 
 	clock  clock
 	common store // as of the last MIX; everything if the table is not shared
-	own    store // what this node has learned since
+	own    store // what this server has learned since
 	unsent store // the part of own that the last diff lacks, while a MIX is running
 	mixing bool
 

@@ -104,7 +104,7 @@ func TestEachExampleCountsOnceInACluster(t *testing.T) {
 		mix(t, nodes, 0, round%3 == 0, learn)
 	}
 
-	// A node that has copied a peer's model does not count the peer's unshared sums twice.
+	// A server that has copied a peer's model does not count the peer's unshared sums twice.
 	d := mpack.Decode(new(mpack.NewReader(nodes[0].Pack(nil))))
 	nodes = append(nodes, new(Unpack(d, true, true)))
 	mix(t, nodes, 0, false, func() {})

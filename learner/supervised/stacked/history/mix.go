@@ -5,11 +5,11 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// Diff is what one node, or all, have added since the last MIX. The zero value has nothing.
+// Diff is what one server, or all, have added since the last MIX. The zero value has nothing.
 type Diff struct {
 	clock clock
 	added store
-	room  float64 // the least that a node has; 0 means any
+	room  float64 // the least that a server has; 0 means any
 }
 
 // Diff returns that of the table, which may take some bytes. It shares the table's memory.
@@ -29,7 +29,7 @@ func (x *Diff) Add(other *Diff) {
 	x.added.addAll(&other.added)
 }
 
-// Put applies the result of a MIX. included reports whether that has the table's last diff. All nodes evict the same ids.
+// Put applies the result of a MIX. included reports whether that has the table's last diff. All servers evict the same ids.
 func (t *Table) Put(result *Diff, included bool) {
 	if included && t.mixing {
 		t.own = t.unsent

@@ -34,7 +34,7 @@ const seriesBits = 16
 // counts returns the key of the series that counts all examples of the same id.
 func (k key) counts() key { return k >> seriesBits << seriesBits }
 
-// sums are those of a series for each half-life, as they were at a time. Sums of different nodes add up.
+// sums are those of a series for each half-life, as they were at a time. Sums of different servers add up.
 type sums struct {
 	at     float64
 	values [Spans]float32

@@ -2,11 +2,11 @@ package linear
 
 import "math"
 
-// With many labels, two nodes often see one word with different labels. They then change different cells, and an average
-// would halve what each has learned. So the sum of a cell's steps is divided only by about the number of nodes that have
+// With many labels, two servers often see one word with different labels. They then change different cells, and an average
+// would halve what each has learned. So the sum of a cell's steps is divided only by about the number of servers that have
 // changed it noticeably, which is (Σ|step|)² / Σstep².
 
-// furthestMean limits the result for a cell, as a multiple of the mean of those nodes. From 2 on, frequent features
+// furthestMean limits the result for a cell, as a multiple of the mean of those servers. From 2 on, frequent features
 // would diverge.
 const furthestMean = 1.7
 
@@ -32,7 +32,7 @@ type stepSizes struct {
 
 func newStepSizes() *stepSizes { return &stepSizes{sums: newWeights(1, true).tables[0]} }
 
-// addByCell adds the change of a node to a wide sum, and overwrites it. Only its squares are weighted by the node's share.
+// addByCell adds the change of a server to a wide sum, and overwrites it. Only its squares are weighted by the server's share.
 // numbers is as for Fold.Add.
 func (f *Fold) addByCell(id uint32, x *change, share float32, numbers []int) {
 	s, r := f.sizes, &x.rows[0]
@@ -43,7 +43,7 @@ func (f *Fold) addByCell(id uint32, x *change, share float32, numbers []int) {
 	isFirst := int(id) > len(s.places)
 	if isFirst {
 		s.places = append(spacious(s.places, 1, cap(f.sum.index.hashes)-int(id)), 0)
-	} else if s.places[id-1] == 0 { // the sum still is the step of the first node
+	} else if s.places[id-1] == 0 { // the sum still is the step of the first server
 		s.places[id-1] = uint32(len(s.sums.rows))
 		s.sums.grow(len(s.sums.rows) + 1)
 		s.earlier.set(f.sum.tables, id, whole)

@@ -11,11 +11,11 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// Diff is what one node, or all, have learned since the last MIX. It stays encoded, and is read in place.
+// Diff is what one server, or all, have learned since the last MIX. It stays encoded, and is read in place.
 //
 // The record of a feature has the length of its name, the name, its count, and a flat.Pair with the squares
 // of the tables. A pair of weight and lag follows for each narrow table, or the number of cells, and for
-// each a label and such a pair. Integers are varints. Features that all nodes know have no name.
+// each a label and such a pair. Integers are varints. Features that all servers know have no name.
 type Diff struct {
 	wide    bool
 	tables  int

@@ -6,7 +6,7 @@ import (
 )
 
 // The use of a feature is its count, of which a part fades with each eviction. It depends only on numbers
-// that are the same on all nodes after a MIX, to the last bit, so they all evict the same features.
+// that are the same on all servers after a MIX, to the last bit, so they all evict the same features.
 
 // fading is the share of its use that a feature loses with each eviction.
 const fading = 0.2
@@ -41,8 +41,8 @@ func (m *Models) fixedBytes() int {
 	return indexBytes + rowBytes*len(m.tables)
 }
 
-// Cutoff returns the lowest rank that lets Evict free some bytes. A feature that only this node knows stands
-// for one on each of some nodes.
+// Cutoff returns the lowest rank that lets Evict free some bytes. A feature that only this server knows stands
+// for one on each of some servers.
 func (m *Models) Cutoff(bytes, nodes int) (cutoff Rank) {
 	sizes, fixed := make([]int, 1<<(31-rankShift)), m.fixedBytes()
 	for id := uint32(1); int(id) <= m.index.Len(); id++ {

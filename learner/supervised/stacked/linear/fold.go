@@ -2,7 +2,7 @@ package linear
 
 import "slices"
 
-// Fold merges diffs. It averages most features, and a node counts for one by its sum of squared gradients, which is how
+// Fold merges diffs. It averages most features, and a server counts for one by its sum of squared gradients, which is how
 // much it has learned about it. Where that would lose lessons, it adds steps instead: see progress and cellFactor.
 type Fold struct {
 	sum      weights
@@ -18,7 +18,7 @@ type Fold struct {
 
 // folded is what a fold knows about a feature besides its sum, for each table.
 type folded struct {
-	shares [2]float32 // of all nodes
+	shares [2]float32 // of all servers
 	starts [2]float32 // from the first diff that has the feature
 }
 

@@ -2,13 +2,13 @@ package linear
 
 import "slices"
 
-// changes tracks the features that a node has learned from since the last MIX. Their place is their
+// changes tracks the features that a server has learned from since the last MIX. Their place is their
 // index in ids, plus 1.
 type changes struct {
 	places []uint32 // by feature; 0 if it has not changed
 	ids    []uint32
 	later  []bool  // like ids: whether a feature has changed since the last diff
-	base   []table // by place: what all nodes have in common
+	base   []table // by place: what all servers have in common
 	sent   []table // by place: what the last diff had of the features that have changed since
 	diffed int     // the places in the last diff
 
@@ -23,7 +23,7 @@ func newChanges(tables int, wide bool) *changes {
 // markProvisional records that a single label has got its second one since the last MIX; see agreeOnRival.
 //
 // The mark is the count of place 0, which no feature has. So it is in checkpoints and copies, and the next MIX
-// removes it, also on a node of a release that does not know it.
+// removes it, also on a server of a release that does not know it.
 func (c *changes) markProvisional() { c.base[0].rows[0][countAt] = 1 }
 
 // provisional reports whether markProvisional was called since the last MIX.
@@ -50,7 +50,7 @@ func (c *changes) touch(w *weights, ids []uint32) {
 	}
 }
 
-// own reports whether only this node may know a feature: it has changed, and no MIX has counted it.
+// own reports whether only this server may know a feature: it has changed, and no MIX has counted it.
 func (c *changes) own(id uint32) bool {
 	return c != nil && int(id) < len(c.places) && c.places[id] != 0 && c.base[0].rows[c.places[id]][countAt] == 0
 }
@@ -63,7 +63,7 @@ func (m *Models) Unshared() int {
 	return len(m.changes.ids)
 }
 
-// Diff returns what the node has learned, and marks it as sent. It changes nothing that queries read.
+// Diff returns what the server has learned, and marks it as sent. It changes nothing that queries read.
 func (m *Models) Diff() *Diff {
 	c := m.changes
 	if c == nil {
@@ -90,7 +90,7 @@ func (m *Models) Diff() *Diff {
 
 var whole = [2]float32{1, 1}
 
-// Put adds the result of a MIX to what all nodes have in common. numbers has the own label for each of the
+// Put adds the result of a MIX to what all servers have in common. numbers has the own label for each of the
 // result, or -1, and is nil for a regression. included reports whether the result has the last diff. Put calls
 // common while the models have nothing else, which may call Evict.
 func (m *Models) Put(result *Diff, numbers []int, included bool, common func()) {
@@ -111,7 +111,7 @@ func (m *Models) Put(result *Diff, numbers []int, included bool, common func()) 
 }
 
 // agreeOnRival corrects the common weights of a model that was loaded with a single label. They are its odds against the
-// next label, but each node may have met another one first. The first further label of a result counts on all nodes.
+// next label, but each server may have met another one first. The first further label of a result counts on all servers.
 func (m *Models) agreeOnRival(numbers []int) {
 	i := slices.IndexFunc(numbers, func(own int) bool { return own > 0 })
 	if i >= 0 && numbers[i] != 1 {

@@ -28,9 +28,9 @@ func TestCopiesAgreeOnTheRival(t *testing.T) {
 	all := map[string]*Models{"the original": original, "a peer": copyOf(t, original, true), "a restart": copyOf(t, original, false)}
 	for name, m := range all {
 		m.AddLabel(2)
-		m.Put(m.newDiff(0), []int{0, 2, 1}, false, func() {}) // another node's label comes first
+		m.Put(m.newDiff(0), []int{0, 2, 1}, false, func() {}) // another server's label comes first
 
-		// Once the nodes agree, the order of a result no longer matters.
+		// Once the servers agree, the order of a result no longer matters.
 		m = copyOf(t, m, true)
 		m.Put(m.newDiff(0), []int{0, 1, 2}, false, func() {})
 		m.Put(m.newDiff(0), []int{0, 2, 1}, false, func() {})

@@ -7,10 +7,10 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// A node that has seen a rare category a few times has moved its weight only a small part of the way to the best one.
-// One node with the rows of all would have come about as far as all together, so a MIX must add such steps. With a
-// frequent feature, each node has gone all the way, so a MIX must average. One rule gives both: divide each node's step
-// by its progress, average the quotients, and multiply by the progress that one node would have made with all rows.
+// A server that has seen a rare category a few times has moved its weight only a small part of the way to the best one.
+// One server with the rows of all would have come about as far as all together, so a MIX must add such steps. With a
+// frequent feature, each server has gone all the way, so a MIX must average. One rule gives both: divide each server's step
+// by its progress, average the quotients, and multiply by the progress that one server would have made with all rows.
 //
 // Features that mostly occur together share the way, so the sum of their steps would overshoot. Words, numbers and
 // frequent categories are therefore always averaged.
@@ -36,7 +36,7 @@ func progress(start, gained float32) float32 {
 // plus the squared gradients as of the last MIX. All others are 0.
 type Starts []uint32
 
-// Starts returns those of the last diff, after some rows of all nodes. Wide models have none; see cellFactor.
+// Starts returns those of the last diff, after some rows of all servers. Wide models have none; see cellFactor.
 func (m *Models) Starts(rows float64) (starts Starts) {
 	c := m.changes
 	if c == nil || m.wide() {

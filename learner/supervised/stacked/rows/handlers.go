@@ -79,7 +79,7 @@ func (h *Handlers[H, S]) limit(call *engine.Call) uint64 {
 
 // learned passes an example that the model has learned to the evaluation. held may be nil.
 func (h *Handlers[H, S]) learned(call *engine.Call, held *prequential.Batch, head H) {
-	if h.Evaluation != nil && !call.Repeated() {
+	if h.Evaluation != nil && !call.Replaying() {
 		h.Evaluation.Learned(held, head)
 	}
 }
@@ -193,7 +193,7 @@ func (h *Handlers[H, S]) Label(learn func(out []byte, head H, answer []byte, row
 		if err != nil {
 			return err
 		}
-		if call.Repeated() {
+		if call.Replaying() {
 			h.Pending.Replayed(id)
 		}
 		var entry waiting.Entry // the journal records it, because it is gone when the call is replayed

@@ -42,7 +42,7 @@ func (h *Handlers[H, S]) Train(t Trainer[H, S]) engine.Handler {
 		}
 
 		c := training[H, S]{handlers: h, model: &t, call: call, batch: b}
-		oneByOne := t.OneByOne || call.Repeated() || optional.OneByOne(call.Args, call.N)
+		oneByOne := t.OneByOne || call.Replaying() || optional.OneByOne(call.Args, call.N)
 		if c.length, err = call.Args.ArrayHeader(); err != nil {
 			return err
 		}
@@ -50,7 +50,7 @@ func (h *Handlers[H, S]) Train(t Trainer[H, S]) engine.Handler {
 		b.pinned += call.Args.Len()
 		for done := 0; done < c.length; done += len(b.examples) {
 			refusal := c.readBlock(c.length - done)
-			if done == 0 && !call.Repeated() { // the rest is checked before anything is learned
+			if done == 0 && !call.Replaying() { // the rest is checked before anything is learned
 				if err := h.check(call, b, call.Args, c.length-len(b.examples)); err != nil {
 					return err
 				}

@@ -31,7 +31,7 @@ const (
 	tiny = 1e-30
 )
 
-// Detector watches the rows of one node. The zero value has seen none.
+// Detector watches the rows of one server. The zero value has seen none.
 type Detector struct {
 	classes  []shares
 	rows     float64 // in the usual shares
@@ -56,7 +56,7 @@ type Row struct {
 	Bulk bool
 	// Position is any smooth function of the row's inputs. It matters only for a prompt row.
 	Position float64
-	// Count is the number of the class's rows on all nodes, including this one. It is 0 for a range of targets, and
+	// Count is the number of the class's rows on all servers, including this one. It is 0 for a range of targets, and
 	// may be 0 unless MayBeNew.
 	Count float64
 }

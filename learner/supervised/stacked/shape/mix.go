@@ -8,7 +8,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// Diff is what one node, or all, have learned about a shape since the last MIX. The zero value is nothing.
+// Diff is what one server, or all, have learned about a shape since the last MIX. The zero value is nothing.
 type Diff struct {
 	known       bool
 	rebuilt     bool
@@ -17,7 +17,7 @@ type Diff struct {
 	entries     []entry
 }
 
-// Diff returns what the node has learned.
+// Diff returns what the server has learned.
 func (t *Tracker) Diff() Diff {
 	d := Diff{t.used > 0, t.rebuilt, t.generation, t.Least, t.Most, nil}
 	for _, e := range t.sample {
@@ -28,7 +28,7 @@ func (t *Tracker) Diff() Diff {
 	return d
 }
 
-// Add merges the diff of another node. Those of an earlier generation do not count. targets is as in Tracker.
+// Add merges the diff of another server. Those of an earlier generation do not count. targets is as in Tracker.
 func (d *Diff) Add(other Diff, targets bool) {
 	switch {
 	case !other.known || other.generation < d.generation:
@@ -54,7 +54,7 @@ func mergeEntries(a, b []entry, n int) []entry {
 }
 
 // Put adds the result of a MIX, and reports whether the shape has moved. settled reports whether
-// the result has all that the node has learned about the column. If not, the node keeps it for the next diff.
+// the result has all that the server has learned about the column. If not, the server keeps it for the next diff.
 func (t *Tracker) Put(d Diff, settled bool) (moved bool) {
 	if !d.known || d.generation < t.generation {
 		return false

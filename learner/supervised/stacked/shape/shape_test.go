@@ -110,7 +110,7 @@ func TestFencesMoveForARareGroup(t *testing.T) {
 	}
 }
 
-// Nodes agree after a MIX, also if one has restarted, and their shape has the numbers of all.
+// Servers agree after a MIX, also if one has restarted, and their shape has the numbers of all.
 func TestMix(t *testing.T) {
 	var nodes [3]Tracker
 	r, rows := rand.New(rand.NewPCG(1, 1)), 0.0

@@ -5,16 +5,16 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// Weights only fit the shapes with which they were learned. If a single node has contributed to a MIX, the result has
-// exactly its weights. So that node keeps its shapes, and the others adopt them, instead of all building new ones.
+// Weights only fit the shapes with which they were learned. If a single server has contributed to a MIX, the result has
+// exactly its weights. So that server keeps its shapes, and the others adopt them, instead of all building new ones.
 
-// Built is a shape, and the size of the sample from which a node has built it. The zero value is none.
+// Built is a shape, and the size of the sample from which a server has built it. The zero value is none.
 type Built struct {
 	shape  Shape
 	sample int
 }
 
-// Unshared returns the shape if the other nodes have another one.
+// Unshared returns the shape if the other servers have another one.
 func (t *Tracker) Unshared() Built {
 	if !t.rebuilt {
 		return Built{}
@@ -25,7 +25,7 @@ func (t *Tracker) Unshared() Built {
 // Known reports whether there is a shape.
 func (b *Built) Known() bool { return b.shape.used > 0 }
 
-// PutOwn is like Put for a result to which only this node has contributed. The shape stays.
+// PutOwn is like Put for a result to which only this server has contributed. The shape stays.
 func (t *Tracker) PutOwn(d Diff, settled bool) {
 	if d.known && d.generation == t.generation {
 		t.absorb(d, settled)
@@ -33,7 +33,7 @@ func (t *Tracker) PutOwn(d Diff, settled bool) {
 	}
 }
 
-// Adopt is like Put for a result to which only one other node has contributed. b is the result of that node's Unshared.
+// Adopt is like Put for a result to which only one other server has contributed. b is the result of that server's Unshared.
 func (t *Tracker) Adopt(d Diff, settled bool, b *Built) {
 	if !d.known || d.generation < t.generation {
 		return
@@ -46,7 +46,7 @@ func (t *Tracker) Adopt(d Diff, settled bool, b *Built) {
 		t.Shape, t.built = b.shape, b.sample
 		t.admitted, t.rebuilt = 0, false
 		t.watch.restart()
-	case t.used == 0: // no valid diff leaves a node without a shape
+	case t.used == 0: // no valid diff leaves a server without a shape
 		t.rebuild(true)
 	}
 }

@@ -19,7 +19,7 @@ func sampleSize(targets bool) int {
 }
 
 // Tracker keeps the shape of a column up to date. Its sample has the values with the lowest priorities,
-// so the union of the nodes' samples, in any order, gives all of them the same one.
+// so the union of the servers' samples, in any order, gives all of them the same one.
 type Tracker struct {
 	Shape
 	// Targets reports whether the numbers are those to predict.
@@ -32,7 +32,7 @@ type Tracker struct {
 	built      int     // the size of the sample for the shape
 	admitted   int     // entries since the shape was built or checked
 	generation uint64  // how often the column has changed so much that its sample was replaced
-	rebuilt    bool    // whether the other nodes have yet to rebuild the shape
+	rebuilt    bool    // whether the other servers have yet to rebuild the shape
 	watch      watch
 }
 
@@ -264,7 +264,7 @@ func (t *Tracker) distribution() distribution {
 	return newDistribution(values)
 }
 
-// rebuild derives the shape from the sample. alone reports whether the other nodes have another one.
+// rebuild derives the shape from the sample. alone reports whether the other servers have another one.
 func (t *Tracker) rebuild(alone bool) Change {
 	d := t.distribution()
 	fresh := t.used == 0

@@ -85,7 +85,7 @@ func (t *Tracker) restart() {
 func (t *Tracker) merge() {
 	recent := t.watch.recent
 	for i := range t.sample {
-		t.sample[i].unshared = true // a new generation replaces the samples of the other nodes
+		t.sample[i].unshared = true // a new generation replaces the samples of the other servers
 		if i%2 == 0 {
 			t.sample[i].value = recent[i/2%len(recent)].value
 		}

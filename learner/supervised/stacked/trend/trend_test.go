@@ -33,7 +33,7 @@ func checkSlopes(t *testing.T, f *Fit) {
 
 func TestSlopesInAnyUnit(t *testing.T) { checkSlopes(t, plane(30, 100)) }
 
-// Neither node has seen the area vary.
+// Neither server has seen the area vary.
 func TestMergeFindsTheSlopeBetweenNodes(t *testing.T) {
 	var sum Fit
 	sum.Merge(plane(30, 0), 1)

@@ -89,9 +89,9 @@ func (c *Control) Status(ctx context.Context) (Status, error) {
 // List returns the numbers of processes of every cluster, by type and name.
 func List(ctx context.Context, c coord.Coordinator) ([]Count, error) {
 	all := []Count{}
-	types, err := c.Children(ctx, coord.Actors)
+	types, err := c.Children(ctx, coord.Models)
 	if err != nil {
-		return nil, fmt.Errorf("listing %s: %w", coord.Actors, err)
+		return nil, fmt.Errorf("listing %s: %w", coord.Models, err)
 	}
 	models, err := wanted.ReadNames(ctx, c)
 	if err != nil {
