@@ -16,7 +16,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/jubatus/jubatus-go/docs"
-	"github.com/jubatus/jubatus-go/integration/testkit/nodetest"
+	"github.com/jubatus/jubatus-go/integration/testkit/servertest"
 	"github.com/jubatus/jubatus-go/integration/testkit/porttest"
 )
 
@@ -101,7 +101,7 @@ func TestAllCommands(t *testing.T) {
 	u := newUser(t)
 	addr := porttest.Addr(t)
 	starter, _ := docs.Starter("classifier")
-	server, err := nodetest.Start("classifier", string(starter), t.TempDir(), addr)
+	server, err := servertest.Start("classifier", string(starter), t.TempDir(), addr)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/integration/testkit/goldentest"
-	"github.com/jubatus/jubatus-go/integration/testkit/nodetest"
+	"github.com/jubatus/jubatus-go/integration/testkit/servertest"
 	"github.com/jubatus/jubatus-go/rpc/client"
 	"github.com/jubatus/jubatus-go/rpc/service"
 )
@@ -38,7 +38,7 @@ func TestFiles(t *testing.T) {
 				t.Error(err)
 			}
 
-			server, err := nodetest.Start(s.Type, config, dir, "")
+			server, err := servertest.Start(s.Type, config, dir, "")
 			if err != nil {
 				t.Fatal(err)
 			}

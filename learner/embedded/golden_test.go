@@ -8,7 +8,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/integration/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/integration/testkit/need"
-	"github.com/jubatus/jubatus-go/integration/testkit/nodetest"
+	"github.com/jubatus/jubatus-go/integration/testkit/servertest"
 	"github.com/jubatus/jubatus-go/rpc/client"
 	"github.com/jubatus/jubatus-go/rpc/service"
 )
@@ -57,7 +57,7 @@ func TestGolden(t *testing.T) {
 			}
 		}
 		t.Run(x.Name+"/server", func(t *testing.T) {
-			s, err := nodetest.Start(x.Engine, string(x.Config), t.TempDir(), "")
+			s, err := servertest.Start(x.Engine, string(x.Config), t.TempDir(), "")
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/integration/testkit/nodetest"
+	"github.com/jubatus/jubatus-go/integration/testkit/servertest"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/client"
 )
@@ -38,7 +38,7 @@ func run(m *testing.M) (code int, err error) {
 		return 0, err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	s, err := nodetest.Start("classifier", config, dir, "")
+	s, err := servertest.Start("classifier", config, dir, "")
 	if err != nil {
 		return 0, err
 	}
@@ -47,9 +47,9 @@ func run(m *testing.M) (code int, err error) {
 	return code, s.Stop()
 }
 
-func startStat(t *testing.T, addr string) *nodetest.Server {
+func startStat(t *testing.T, addr string) *servertest.Server {
 	t.Helper()
-	s, err := nodetest.Start("stat", `{"window_size": 1000}`, t.TempDir(), addr)
+	s, err := servertest.Start("stat", `{"window_size": 1000}`, t.TempDir(), addr)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/integration/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/integration/testkit/need"
-	"github.com/jubatus/jubatus-go/integration/testkit/nodetest"
+	"github.com/jubatus/jubatus-go/integration/testkit/servertest"
 	"github.com/jubatus/jubatus-go/integration/testkit/poll"
 	"github.com/jubatus/jubatus-go/integration/testkit/race"
 	"github.com/jubatus/jubatus-go/proxy"
@@ -69,7 +69,7 @@ func TestGolden(t *testing.T) {
 // node runs a server with a recording's configuration.
 func node(t *testing.T, recorded *goldentest.Transcript) (addr string) {
 	t.Helper()
-	n, err := nodetest.Start(recorded.Engine, string(recorded.Config), t.TempDir(), "")
+	n, err := servertest.Start(recorded.Engine, string(recorded.Config), t.TempDir(), "")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -19,7 +19,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/integration/testkit/envtest"
 	"github.com/jubatus/jubatus-go/integration/testkit/need"
-	"github.com/jubatus/jubatus-go/integration/testkit/nodetest"
+	"github.com/jubatus/jubatus-go/integration/testkit/servertest"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 	"github.com/jubatus/jubatus-go/rpc/outcome"
@@ -282,7 +282,7 @@ func TestEngines(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			server, err := nodetest.Start(s.Type, string(config), t.TempDir(), "")
+			server, err := servertest.Start(s.Type, string(config), t.TempDir(), "")
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -1,5 +1,5 @@
-// Package nodetest runs servers in the process of a test.
-package nodetest
+// Package servertest runs servers in the process of a test.
+package servertest
 
 import (
 	"context"
