@@ -16,8 +16,8 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/jubatus/jubatus-go/docs"
-	"github.com/jubatus/jubatus-go/integration/testkit/servertest"
 	"github.com/jubatus/jubatus-go/integration/testkit/porttest"
+	"github.com/jubatus/jubatus-go/integration/testkit/servertest"
 )
 
 // user has a working directory and a state directory, which a refused command must leave alone.

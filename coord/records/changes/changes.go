@@ -1,7 +1,7 @@
 // Package changes describes which changes a model contains, so that the servers of a cluster
 // can share their models and count each change once.
 //
-// A run is one start of a server, identified by a random number. Its changes have ascending
+// An incarnation is one start of a server, identified by a random number. Its changes have ascending
 // numbers. A model that contains one of them also contains those before it.
 package changes
 
@@ -13,7 +13,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// VersionVector is a set of changes: it has the number of the last one of each run.
+// VersionVector is a set of changes: it has the number of the last one of each incarnation.
 type VersionVector map[uint64]uint64
 
 // Has reports whether a change is in the set.
@@ -36,7 +36,7 @@ func (s VersionVector) sum() (n uint64) {
 	return n
 }
 
-// Append appends {run: number}.
+// Append appends {incarnation: number}.
 func (s VersionVector) Append(b []byte) []byte {
 	b = mpack.AppendMapHeader(b, len(s))
 	for _, incarnation := range slices.Sorted(maps.Keys(s)) {

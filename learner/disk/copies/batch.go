@@ -2,7 +2,7 @@
 //
 // Before an update is answered, its journal record goes from the server's [Outbox] to the [Store] of a holder on another
 // machine. Nearly all copies are never read. But if a MIX lacks the first server, the holder borrows them: it replays
-// them, and claims their run and numbers in its next diff. Version vectors then keep them from counting twice, whether
+// them, and claims their incarnation and numbers in its next diff. Version vectors then keep them from counting twice, whether
 // or not their server returns, so nobody has to decide whether that is dead. docs/internals/mix.md has the rules.
 package copies
 
@@ -19,7 +19,7 @@ type Origin struct {
 	Epoch       uint64
 }
 
-// Batch has all updates of one run and epoch whose numbers are greater than After, and at most Last. The numbers have gaps,
+// Batch has all updates of one incarnation and epoch whose numbers are greater than After, and at most Last. The numbers have gaps,
 // because a journal also has other records. After is 0 in the first batch of an epoch.
 type Batch struct {
 	Origin
@@ -47,7 +47,7 @@ func (b Batch) following(buffer []byte) Batch {
 	return Batch{Origin: b.Origin, After: b.Last, Last: b.Last, records: buffer[:0]}
 }
 
-// Encode returns [server, run, epoch, after, last, records].
+// Encode returns [server, incarnation, epoch, after, last, records].
 func (b Batch) Encode() []byte {
 	const headSize = 64
 	out := make([]byte, 0, headSize+len(b.records))

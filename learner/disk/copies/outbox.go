@@ -53,7 +53,7 @@ func transferTime(bytes int) time.Duration {
 	return time.Duration(bytes) * time.Second / bytesPerSecond
 }
 
-// Outbox sends the updates of one run to a holder, in order. Calls that end at about the same time share a batch.
+// Outbox sends the updates of one incarnation to a holder, in order. Calls that end at about the same time share a batch.
 // Its methods may be called concurrently.
 type Outbox struct {
 	holders Holders

@@ -104,7 +104,7 @@ func (s *Store) note(b Batch, number uint64) {
 func (s *Store) Arrived() <-chan struct{} { return s.arrived }
 
 // Hold stores a batch, unless the holder lacks updates before it. It returns the number up to which the holder then has
-// the updates of that run and epoch. The result is as safe as the mode demands.
+// the updates of that incarnation and epoch. The result is as safe as the mode demands.
 //
 // model returns the version of the holder's model. It is only called if the batch follows on no copy.
 func (s *Store) Hold(b Batch, model func() (changes.ModelVersion, error)) (has uint64, err error) {
@@ -182,7 +182,7 @@ func (s *Store) Reach(model changes.ModelVersion) changes.VersionVector {
 	return s.index.reach(model)
 }
 
-// Read calls do for the updates of a run that a model lacks and can use, in order.
+// Read calls do for the updates of an incarnation that a model lacks and can use, in order.
 func (s *Store) Read(model changes.ModelVersion, incarnation uint64, do func(from Origin, number uint64, record []byte) error) error {
 	has := model.Changes[incarnation]
 	s.mu.Lock()

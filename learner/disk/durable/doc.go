@@ -12,7 +12,7 @@
 //
 // The hard part is that a model also changes without calls. The results of MIX are journaled like calls. But a server that has
 // missed a MIX adopts the whole model of another one, to which its journal does not lead. It then replays those of its own records
-// that the adopted model lacks, and writes a checkpoint. The model's version vector says which records these are (runs.go). So a
+// that the adopted model lacks, and writes a checkpoint. The model's version vector says which records these are (incarnations.go). So a
 // record must stay in the journal until every model that the server could adopt contains it.
 //
 // # Locks

@@ -16,11 +16,11 @@ import (
 // next.
 type incarnationSpan struct{ id, first, next uint64 }
 
-// recordCount returns the number of the run's records. A changes.VersionVector numbers the records of each run from 1, so this is
-// also the number of the run's last record in such a set.
+// recordCount returns the number of the incarnation's records. A changes.VersionVector numbers the records of each incarnation
+// from 1, so this is also the number of the incarnation's last record in such a set.
 func (r incarnationSpan) recordCount() uint64 { return r.next - r.first }
 
-// readIncarnations returns the runs of the server's process that have records in the journal in dir. next is the number
+// readIncarnations returns the incarnations that have records in the journal in dir. next is the number
 // that follows the journal's last record.
 func readIncarnations(dir string, next uint64) ([]incarnationSpan, error) {
 	v, err := journal.Look(dir)
@@ -40,7 +40,7 @@ func readIncarnations(dir string, next uint64) ([]incarnationSpan, error) {
 	return incarnations, err
 }
 
-// firstMissingRecord returns the number of the first journal record of runs that the given set of changes lacks. ok is
+// firstMissingRecord returns the number of the first journal record of incarnations that the given set of changes lacks. ok is
 // false if it lacks none.
 func firstMissingRecord(incarnations []incarnationSpan, has changes.VersionVector) (first uint64, ok bool) {
 	for _, r := range incarnations {
@@ -51,7 +51,7 @@ func firstMissingRecord(incarnations []incarnationSpan, has changes.VersionVecto
 	return 0, false
 }
 
-// changesOf returns the set of all changes that the server has made in the given runs of its process.
+// changesOf returns the set of all changes that the server has made in the given incarnations.
 func changesOf(incarnations []incarnationSpan) changes.VersionVector {
 	set := make(changes.VersionVector, len(incarnations))
 	for _, r := range incarnations {
@@ -62,7 +62,7 @@ func changesOf(incarnations []incarnationSpan) changes.VersionVector {
 	return set
 }
 
-// incarnationsUpToRecord returns the earlier runs of the server's process, followed by the present run, which it treats as
+// incarnationsUpToRecord returns the earlier incarnations, followed by the present incarnation, which it treats as
 // ending before record number next.
 func (r *journalRecorder) incarnationsUpToRecord(next uint64) []incarnationSpan {
 	return append(slices.Clip(r.earlierIncarnations), incarnationSpan{r.journal.Incarnation(), r.incarnationStart, next})
@@ -88,7 +88,7 @@ func (r *journalRecorder) firstRecordToKeep(from uint64, kept changes.VersionVec
 	if r.LowWaterMark == nil {
 		return from, nil
 	}
-	// While the store is being opened, it does not know yet which records belong to which run of the process. It cannot
+	// While the store is being opened, it does not know yet which records belong to which incarnation. It cannot
 	// tell which ones other models contain, so all must stay.
 	if r.journal == nil {
 		return 0, nil

@@ -51,8 +51,8 @@ type journalRecorder struct {
 	// earlierIncarnations are the earlier lifetimes of the server's process whose records are still in the journal.
 	earlierIncarnations []incarnationSpan
 
-	// incarnationID identifies the present run, that is, this lifetime of the server's process. incarnationStart is the number of the
-	// run's first record.
+	// incarnationID identifies the present incarnation, that is, this lifetime of the server's process. incarnationStart is the
+	// number of the incarnation's first record.
 	incarnationID    uint64
 	incarnationStart uint64
 

@@ -7,8 +7,8 @@
 //	offset  size  field
 //	     0     8  "jubalog" and the format version, 1
 //	     8     8  number of the first record
-//	    16     8  run: random, the same in all segments that one process has written
-//	    24     8  begin: number of the first record of the run
+//	    16     8  incarnation: random, the same in all segments that one process has written
+//	    24     8  begin: number of the first record of the incarnation
 //	    32     8  synced: how much of the file was certainly on disk when this was written
 //	    40     8  boot: identifies the time from the last start of the machine to the next, or 0
 //	    48     4  CRC-32C of the bytes before

@@ -107,7 +107,7 @@ func (v *View) Read(from uint64, do func(number uint64, content []byte, p Progre
 // record, which may have been deleted.
 type Incarnation struct{ ID, First uint64 }
 
-// Incarnations returns the runs in order.
+// Incarnations returns the incarnations in order.
 func (v *View) Incarnations() ([]Incarnation, error) {
 	var incarnations []Incarnation
 	for i, s := range v.segments {

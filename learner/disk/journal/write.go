@@ -41,7 +41,7 @@ type Log struct {
 	dir               string
 	sync              Sync
 	incarnation, boot uint64 // see header
-	start             uint64 // number of the first record of the run
+	start             uint64 // number of the first record of the incarnation
 
 	mu     sync.Mutex // guards what follows
 	buffer []byte     // records that have not been written

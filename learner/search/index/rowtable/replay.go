@@ -3,7 +3,7 @@ package rowtable
 import "github.com/jubatus/jubatus-go/learner/engine"
 
 // Superseded is called before a server of a cluster sets a row, and records the version that c
-// replaces. If c repeats the change, it reports whether another server has set the row since then:
+// replaces. If c replays the change, it reports whether another server has set the row since then:
 // the older value must not replace that one.
 func (t *Table) Superseded(c *engine.Call, id []byte) bool {
 	owner, time := t.self, uint64(0) // time is that of the row + 1
