@@ -20,7 +20,6 @@ import (
 	"go.etcd.io/etcd/server/v3/storage/wal/walpb"
 	"go.etcd.io/raft/v3/raftpb"
 	"go.uber.org/zap"
-	"golang.org/x/sys/unix"
 
 	"github.com/jubatus/jubatus-go/internal/files"
 )
@@ -243,12 +242,12 @@ func checkDatabaseNotInUse(dir string) error {
 		return err
 	}
 	defer f.Close()
-	if err := unix.Flock(int(f.Fd()), unix.LOCK_SH|unix.LOCK_NB); errors.Is(err, unix.EWOULDBLOCK) {
+	if err := files.Lock(f, files.TryShared); errors.Is(err, files.ErrLocked) {
 		return errRunning
 	} else if err != nil {
 		return fmt.Errorf("lock the database: %w", err)
 	}
-	return unix.Flock(int(f.Fd()), unix.LOCK_UN)
+	return files.Lock(f, files.Unlock) // a child that is being started may share the open file
 }
 
 // readMembers returns the ensemble's members according to a stopped member's

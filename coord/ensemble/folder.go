@@ -153,7 +153,7 @@ func (l *memberFolderLock) acquire(ctx context.Context) error {
 
 	locked := make(chan error)
 	go func() {
-		_, err := l.flock(unix.LOCK_EX)
+		_, err := l.lock(files.Exclusive)
 		select {
 		case locked <- err:
 		case <-ctx.Done():
@@ -173,21 +173,14 @@ func (l *memberFolderLock) acquire(ctx context.Context) error {
 }
 
 // tryLock locks the file if it is free, and reports whether it was.
-func (l *memberFolderLock) tryLock() (bool, error) { return l.flock(unix.LOCK_EX | unix.LOCK_NB) }
+func (l *memberFolderLock) tryLock() (bool, error) { return l.lock(files.TryExclusive) }
 
-func (l *memberFolderLock) flock(how int) (locked bool, err error) {
-	for {
-		err := unix.Flock(int(l.file.Fd()), how)
-		switch err {
-		case nil:
-			return true, nil
-		case unix.EWOULDBLOCK:
-			return false, nil
-		case unix.EINTR:
-			continue
-		}
+func (l *memberFolderLock) lock(mode files.LockMode) (locked bool, err error) {
+	err = files.Lock(l.file, mode)
+	if err != nil && !errors.Is(err, files.ErrLocked) {
 		return false, fmt.Errorf("lock %s: %w", l.file.Name(), err)
 	}
+	return err == nil, nil
 }
 
 // isLockFileOf reports whether the locked file is still the lock file in f, and has not been deleted or replaced.

@@ -9,8 +9,6 @@ import (
 	"path/filepath"
 	"strings"
 	"syscall"
-
-	"golang.org/x/sys/unix"
 )
 
 // This file creates and removes temporary files. A writer locks its file, so a file without a lock has been abandoned.
@@ -83,6 +81,4 @@ func exists(path string) bool {
 
 // tryLock locks a file until it is closed. It returns false only if the file is locked already, so that file systems
 // without locks remain usable.
-func tryLock(f *os.File) bool {
-	return !errors.Is(unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB), unix.EWOULDBLOCK)
-}
+func tryLock(f *os.File) bool { return !errors.Is(Lock(f, TryExclusive), ErrLocked) }

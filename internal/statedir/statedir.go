@@ -10,8 +10,9 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"syscall"
 	"time"
+
+	"github.com/jubatus/jubatus-go/internal/files"
 )
 
 // MethodCheck is a method of agents. It has no arguments, and returns why the agent cannot give its servers
@@ -65,7 +66,7 @@ func Prepare(dir string) error {
 	}
 	defer os.Remove(f.Name())
 
-	if err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
+	if err := files.Lock(f, files.TryExclusive); err != nil {
 		return errors.Join(fmt.Errorf("lock %s: %w", f.Name(), err), f.Close())
 	}
 	_, err = f.Write(make([]byte, probeSize))

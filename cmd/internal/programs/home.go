@@ -2,14 +2,11 @@ package programs
 
 import (
 	"crypto/sha256"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"strconv"
 	"time"
-
-	"golang.org/x/sys/unix"
 
 	"github.com/jubatus/jubatus-go/docs"
 	"github.com/jubatus/jubatus-go/internal/files"
@@ -94,14 +91,7 @@ func learnedSize(path string) (size int64) {
 }
 
 // inUse reports whether a server has locked the state directory.
-func (h home) inUse() bool {
-	f, err := os.Open(filepath.Join(h.state(), "lock"))
-	if err != nil {
-		return false
-	}
-	defer f.Close()
-	return errors.Is(unix.Flock(int(f.Fd()), unix.LOCK_SH|unix.LOCK_NB), unix.EWOULDBLOCK)
-}
+func (h home) inUse() bool { return files.Locked(filepath.Join(h.state(), "lock")) }
 
 // configFile returns a file with the configuration of the model in a state directory. If that has no
 // model yet, it is the starter, which differs between releases.

@@ -13,10 +13,10 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 	"testing"
 
 	"github.com/jubatus/jubatus-go/integration/testkit/race"
+	"github.com/jubatus/jubatus-go/internal/files"
 )
 
 // All reports whether this is CI's run, in which no test may be skipped because
@@ -187,7 +187,7 @@ func AwaitTurn() (end func(), err error) {
 		return nil, err
 	}
 
-	if err := syscall.Flock(int(shared.Fd()), syscall.LOCK_EX); err != nil {
+	if err := files.Lock(shared, files.Exclusive); err != nil {
 		shared.Close()
 		return nil, fmt.Errorf("wait for other tests: %w", err)
 	}

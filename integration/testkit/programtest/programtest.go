@@ -9,9 +9,9 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"syscall"
 
 	"github.com/jubatus/jubatus-go/integration/testkit/need"
+	"github.com/jubatus/jubatus-go/internal/files"
 )
 
 // Build builds the program of a source tree, with flags of go build, and writes it to path.
@@ -88,7 +88,7 @@ func createOnce(path string, create func(temporary string) error) error {
 	}
 	defer folder.Close()
 
-	if err := syscall.Flock(int(folder.Fd()), syscall.LOCK_EX); err != nil {
+	if err := files.Lock(folder, files.Exclusive); err != nil {
 		return fmt.Errorf("wait for another package's build: %w", err)
 	}
 	if _, err := os.Stat(path); err == nil {

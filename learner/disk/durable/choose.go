@@ -10,8 +10,6 @@ import (
 	"slices"
 	"strings"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/jubatus/jubatus-go/internal/files"
 	"github.com/jubatus/jubatus-go/learner/cluster/member"
 	"github.com/jubatus/jubatus-go/learner/disk/checkpoint"
@@ -37,7 +35,7 @@ func (d *stateDirectory) chooseAndLock() error {
 
 	// Lock the folder, so that two starting servers do not take over the same directory.
 	choosing, err := lockDir(folder, os.O_CREATE)
-	if errors.Is(err, unix.EWOULDBLOCK) {
+	if errors.Is(err, files.ErrLocked) {
 		return errors.New("another server is choosing its directory")
 	}
 	// After any other error, continue without the lock, because a full disk may have no room for the lock file.

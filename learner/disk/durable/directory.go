@@ -53,7 +53,7 @@ func (d *stateDirectory) createAndLock() (err error) {
 		return fmt.Errorf("create the state directory: %w", err)
 	}
 	d.lock, err = lockDir(d.Dir, os.O_CREATE)
-	if errors.Is(err, unix.EWOULDBLOCK) {
+	if errors.Is(err, files.ErrLocked) {
 		return fmt.Errorf("another server uses the state directory %s: each needs its own", d.Dir)
 	}
 	if err != nil {
@@ -80,7 +80,7 @@ func lockDir(dir string, flags int) (*os.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB); err != nil {
+	if err := files.Lock(f, files.TryExclusive); err != nil {
 		f.Close()
 		return nil, fmt.Errorf("%s: %w", f.Name(), err)
 	}

@@ -61,14 +61,7 @@ func (f slotFolder) modified() time.Time {
 }
 
 // locked reports whether a process hosts the slot.
-func (f slotFolder) locked() bool {
-	lock, err := os.Open(f.path("lock"))
-	if err != nil {
-		return false
-	}
-	defer lock.Close()
-	return errors.Is(unix.Flock(int(lock.Fd()), unix.LOCK_SH|unix.LOCK_NB), unix.EWOULDBLOCK)
-}
+func (f slotFolder) locked() bool { return files.Locked(f.path("lock")) }
 
 // usedFolders returns the folders of a machine that have been in an ensemble. There can be several, because releases
 // up to 1.5.0 began a new one for each address.
