@@ -280,11 +280,11 @@ func (s *Server) Serve(l net.Listener) error {
 		s.wg.Done()
 	}()
 
-	var pause time.Duration
+	pauses := wait.Backoff{First: 5 * time.Millisecond, Last: time.Second}
 	for {
 		nc, err := l.Accept()
 		if err == nil {
-			pause = 0
+			pauses.Reset()
 			s.startConn(nc, nil)
 			continue
 		}
@@ -294,7 +294,7 @@ func (s *Server) Serve(l net.Listener) error {
 		if errors.Is(err, net.ErrClosed) {
 			return fmt.Errorf("accept: %w", err)
 		}
-		pause = min(max(2*pause, 5*time.Millisecond), time.Second)
+		pause := pauses.Next()
 		s.log.Error("accept failed", "error", err, "retry", pause)
 		select {
 		case <-time.After(pause):

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
 // This file finds the addresses at which a process can host an etcd member. A host name may resolve only later, an
@@ -104,7 +105,8 @@ func (h *Host) searchForSlots(config Config, err error) {
 		}
 	}()
 	node := fmt.Sprintf("%s/%x_%d", unhostedPath, time.Now().UnixNano(), os.Getpid())
-	for pause := minSearchPause; ; pause = min(2*pause, maxSearchPause) {
+	pauses := wait.Backoff{First: minSearchPause, Last: maxSearchPause}
+	for {
 		reason := h.recordHostingOutcome(config, err)
 		if c := h.client.Load(); c != nil && presence == nil && reason != "" {
 			presence = coord.NewPresence(c, h.logger)
@@ -119,10 +121,8 @@ func (h *Host) searchForSlots(config Config, err error) {
 		if err == nil && h.Local() != "" {
 			return
 		}
-		select {
-		case <-h.ctx.Done():
+		if !wait.Sleep(h.ctx, pauses.Next()) {
 			return
-		case <-time.After(pause):
 		}
 		err = h.startHostingLocalSlots(h.ctx, config)
 	}

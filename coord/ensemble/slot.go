@@ -19,6 +19,7 @@ import (
 	"github.com/soheilhy/cmux"
 
 	"github.com/jubatus/jubatus-go/coord/etcd"
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/rpc/access/cert"
 )
 
@@ -135,7 +136,7 @@ type slotHost struct {
 // run competes with this machine's other processes for the lock on the member's directory, and supervises the member
 // while it has the lock, until the context ends.
 func (h *slotHost) run(ctx context.Context) {
-	retry, last := minPause, ""
+	pauses, last := wait.Backoff{First: minPause, Last: 3 * time.Second}, ""
 	for ctx.Err() == nil {
 		began := time.Now()
 		err := h.lockAndHost(ctx)
@@ -143,17 +144,14 @@ func (h *slotHost) run(ctx context.Context) {
 			return
 		}
 		if time.Since(began) > time.Minute {
-			retry, last = minPause, ""
+			pauses.Reset()
+			last = ""
 		}
 		if err.Error() != last {
 			h.logger.Warn("not hosting the slot for now", "error", err)
 			last = err.Error()
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(retry):
-		}
-		retry = min(2*retry, 3*time.Second)
+		wait.Sleep(ctx, pauses.Next())
 	}
 }
 
@@ -186,7 +184,7 @@ func (h *slotHost) lockAndHost(ctx context.Context) (err error) {
 // runReconcileLoop repeatedly polls the other members, decides what to do with the local one, and does it, until the
 // context ends or the lock on its directory is lost.
 func (h *slotHost) runReconcileLoop(ctx context.Context) error {
-	pause, last := minPause, ""
+	pauses, last := wait.Backoff{First: minPause, Last: maxPause}, ""
 	for {
 		if !h.lock.isLockFileOf(h.folder) {
 			return errors.New("the slot's directory was removed")
@@ -199,6 +197,7 @@ func (h *slotHost) runReconcileLoop(ctx context.Context) error {
 		if isIdle && (h.stateRequested.Swap(false) || time.Now().After(h.pausedUntil)) {
 			progress, err = h.decideAndApplyMemberAction(ctx, h.observeState(ctx))
 		}
+		pause := pauses.Next()
 		switch {
 		case ctx.Err() != nil:
 			return nil
@@ -206,6 +205,7 @@ func (h *slotHost) runReconcileLoop(ctx context.Context) error {
 			h.logger.Info("hosting the slot is delayed", "error", err)
 			last = err.Error()
 		case err == nil && progress:
+			pauses.Reset()
 			pause = 0
 		}
 		var done <-chan struct{}
@@ -219,7 +219,6 @@ func (h *slotHost) runReconcileLoop(ctx context.Context) error {
 			h.handleMemberExit()
 		case <-time.After(pause + rand.N(pause/5+1)):
 		}
-		pause = min(max(2*pause, minPause), maxPause)
 	}
 }
 

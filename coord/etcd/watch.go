@@ -30,14 +30,15 @@ func (c *Client) Watch(ctx context.Context, path string) <-chan struct{} {
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
 		defer context.AfterFunc(c.ctx, cancel)()
-		for pause := time.Duration(0); ctx.Err() == nil; {
+		pauses := watchPauses()
+		for ctx.Err() == nil {
 			release, _ := c.endpoints.admit(ctx) // calls report an outage
 			began, restart := time.Now(), *c.restart.Load()
 			overdue := time.AfterFunc(firstAttempt, release) // a watch waits for its endpoint without a timeout
 			c.watch(ctx, path, restart, release)
 			overdue.Stop()
 			release()
-			pause = watchPause(pause, time.Since(began))
+			pause := watchPause(&pauses, time.Since(began))
 
 			wait.Sleep(ctx, firstPause)
 			wait.Within(ctx, restart, rand.N(pause))
@@ -53,13 +54,15 @@ const (
 	stableWatch = 2 * lastAttempt
 )
 
-// watchPause returns the longest pause after a watch has ended, given the previous one and how long the watch has lasted.
+func watchPauses() wait.Backoff { return wait.Backoff{First: firstPause, Last: lastWatchPause} }
+
+// watchPause returns the longest pause after a watch has ended, given how long the watch has lasted.
 // While an ensemble is slow, clients keep changing their endpoint. Restarting all watches each time would keep it slow.
-func watchPause(previous, lasted time.Duration) time.Duration {
+func watchPause(pauses *wait.Backoff, lasted time.Duration) time.Duration {
 	if lasted >= stableWatch {
-		return firstPause
+		pauses.Reset()
 	}
-	return min(max(2*previous, firstPause), lastWatchPause)
+	return pauses.Next()
 }
 
 // restartWatches replaces the watches, so that none waits for a revision that a restored ensemble has not

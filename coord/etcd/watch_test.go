@@ -59,16 +59,20 @@ func TestRefusedWatches(t *testing.T) {
 }
 
 func TestWatchPause(t *testing.T) {
-	for _, test := range []struct{ previous, lasted, want time.Duration }{
-		{0, 0, firstPause},
-		{firstPause, lastAttempt, 2 * firstPause},
-		{lastWatchPause, 0, lastWatchPause},
-		{lastWatchPause, stableWatch, firstPause},
-	} {
-		if got := watchPause(test.previous, test.lasted); got != test.want {
-			t.Errorf("%+v: %v", test, got)
+	pauses := watchPauses()
+	expect := func(lasted, want time.Duration) {
+		t.Helper()
+		if got := watchPause(&pauses, lasted); got != want {
+			t.Errorf("after a watch of %v: got %v, want %v", lasted, got, want)
 		}
 	}
+	expect(0, firstPause)
+	expect(lastAttempt, 2*firstPause)
+	for range 20 {
+		watchPause(&pauses, 0)
+	}
+	expect(0, lastWatchPause)
+	expect(stableWatch, firstPause)
 }
 
 // A watch has two ranges, but its subscribers need to read only once when both are established.

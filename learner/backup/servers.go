@@ -198,15 +198,14 @@ const (
 
 // retry repeats an attempt until it succeeds, returns a finalError, or has failed for too long.
 func retry(ctx context.Context, attempt func() error) error {
-	began, pause := time.Now(), firstPause
+	began, pauses := time.Now(), wait.Backoff{First: firstPause, Last: time.Second}
 	for n := 1; ; n++ {
 		err := attempt()
 		if err == nil || errors.As(err, new(finalError)) || n >= leastAttempts && time.Since(began) > retryLimit {
 			return err
 		}
-		if !wait.Sleep(ctx, pause) {
+		if !wait.Sleep(ctx, pauses.Next()) {
 			return ctx.Err()
 		}
-		pause = min(2*pause, time.Second)
 	}
 }

@@ -61,7 +61,7 @@ func (s *Service) Run(ctx context.Context, c coord.Coordinator) {
 
 // follow calls do after each change, and again after a pause if it fails.
 func (s *Service) follow(ctx context.Context, what string, changes <-chan struct{}, do func() error) {
-	retry := firstRetry
+	retries := wait.Backoff{First: firstRetry, Last: lastRetry}
 	var again <-chan time.Time
 	for {
 		select {
@@ -74,11 +74,10 @@ func (s *Service) follow(ctx context.Context, what string, changes <-chan struct
 		err := do()
 		switch {
 		case err == nil:
-			retry = firstRetry
+			retries.Reset()
 		case ctx.Err() == nil:
 			s.Log.Warn("cannot update "+what+" yet", "error", err)
-			again = time.After(jitter(retry))
-			retry = min(2*retry, lastRetry)
+			again = time.After(jitter(retries.Next()))
 		}
 	}
 }
@@ -212,7 +211,7 @@ func (s *Service) getKey(ctx context.Context, c coord.Coordinator, path string) 
 // renewInTime renews the machine's certificate when a third of its time is left, when it is
 // not valid yet, or when the machine has another address.
 func (s *Service) renewInTime(ctx context.Context, c coord.Coordinator) {
-	retry := min(firstRetry, s.Lifetime/20)
+	retries := wait.Backoff{First: min(firstRetry, s.Lifetime/20), Last: lastRetry}
 	early := rand.N(s.Lifetime / 12)
 	var listed *x509.Certificate
 	for pause := time.Duration(0); wait.Sleep(ctx, pause); {
@@ -230,11 +229,11 @@ func (s *Service) renewInTime(ctx context.Context, c coord.Coordinator) {
 			if ctx.Err() == nil {
 				s.Log.Warn("cannot renew this machine's certificate yet", "expires", s.Certs.Certificate().NotAfter, "error", err)
 			}
-			pause = jitter(retry)
-			retry = min(2*retry, lastRetry)
+			pause = jitter(retries.Next())
 			continue
 		}
-		retry, pause = min(firstRetry, s.Lifetime/20), 2*time.Second // until the folder is read again
+		retries.Reset()
+		pause = 2 * time.Second // until the folder is read again
 	}
 }
 

@@ -180,8 +180,9 @@ func (f *fence) reservation(version uint64) (bool, time.Time) {
 
 // await waits for the updates from before a version, and for a pass from before a layout.
 func (f *fence) await(ctx context.Context, version, layout uint64) error {
-	for pause := time.Millisecond; f.busy(version, layout); pause = min(2*pause, 50*time.Millisecond) {
-		if !wait.Sleep(ctx, pause) {
+	pauses := wait.Backoff{First: time.Millisecond, Last: 50 * time.Millisecond}
+	for f.busy(version, layout) {
+		if !wait.Sleep(ctx, pauses.Next()) {
 			return ctx.Err()
 		}
 	}

@@ -139,18 +139,19 @@ const (
 func (d *driver) run(ctx context.Context) {
 	store := d.Member.Store
 	nodes := store.Coordinator.Watch(ctx, coord.NodesPath(store.Type, store.Name))
-	for retry := firstRetry; ; {
+	retries := wait.Backoff{First: firstRetry, Last: lastRetry}
+	for {
 		changed, state := d.Member.Changed(), d.Life.State()
 		var again <-chan time.Time
 		switch pause, err := d.step(ctx, state); {
 		case err != nil:
 			d.Log.Debug("the ring will be followed again: " + err.Error())
-			again, retry = time.After(retry), min(2*retry, lastRetry)
+			again = time.After(retries.Next())
 		case pause > 0:
 			again = time.After(pause)
 			fallthrough
 		default:
-			retry = firstRetry
+			retries.Reset()
 		}
 		select {
 		case <-ctx.Done():

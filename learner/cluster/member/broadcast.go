@@ -117,7 +117,8 @@ func (c *committer) Broadcast(ctx context.Context, call engine.Change) ([]byte, 
 	defer context.AfterFunc(c.Context, cancel)()
 	b := c.broadcasts.add(call)
 	var failure error
-	for backoff := othersPause; b.pending(); {
+	pauses := wait.Backoff{First: othersPause, Last: broadcastPause}
+	for b.pending() {
 		err := c.Master.Try(ctx, c.Context, b.pending, func(ctx context.Context) error {
 			if !c.Status.State().Current {
 				return membership.ErrNotCurrent
@@ -129,7 +130,7 @@ func (c *committer) Broadcast(ctx context.Context, call engine.Change) ([]byte, 
 		}
 		var pause time.Duration
 		if err != nil && !manifest.Conflict(err) {
-			pause, backoff = backoff, min(2*backoff, broadcastPause)
+			pause = pauses.Next()
 		}
 		if errors.Is(err, coord.ErrNoSession) {
 			cancel()

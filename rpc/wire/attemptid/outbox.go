@@ -96,12 +96,13 @@ func (o *Outbox) sendPatiently(to Destination, batch []ID) (answered bool) {
 	defer cancel()
 
 	params := Params(to.Model, batch)
-	for pause := firstPause; ctx.Err() == nil; pause = min(2*pause, lastPause) {
+	pauses := wait.Backoff{First: firstPause, Last: lastPause}
+	for ctx.Err() == nil {
 		err := o.send(ctx, to.Addr, params)
 		if err == nil || !outcome.Of(err).Transient() || outcome.Has(err, outcome.Misrouted) {
 			return true
 		}
-		wait.Sleep(ctx, pause)
+		wait.Sleep(ctx, pauses.Next())
 	}
 	return false
 }

@@ -5,14 +5,12 @@ import (
 	"context"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/rpc/outcome"
 )
 
-// The pause between two attempts doubles from the first to the last of these.
-const (
-	FirstPause = 200 * time.Millisecond // in which a server that stops closes its connections
-	LastPause  = time.Second
-)
+// Pauses returns the pauses between the attempts of one call. The first gives a stopping server time to close its connections.
+func Pauses() wait.Backoff { return wait.Backoff{First: 200 * time.Millisecond, Last: time.Second} }
 
 // Policy says how long to retry. The zero value makes one attempt.
 type Policy struct {
@@ -28,12 +26,12 @@ func (p Policy) Do(ctx context.Context, idempotent bool, wanted func(*outcome.Ki
 	if err == nil {
 		return result, nil
 	}
-	began := time.Now()
-	for pause := FirstPause; err != nil && time.Since(began) < p.Limit; pause = min(2*pause, LastPause) {
+	began, pauses := time.Now(), Pauses()
+	for first := true; err != nil && time.Since(began) < p.Limit; first = false {
 		if kind := outcome.Of(err); !kind.Retryable(idempotent) || !wanted(kind) {
 			break
 		}
-		if pause == FirstPause && p.Notify != nil {
+		if first && p.Notify != nil {
 			p.Notify(err)
 		}
 		select {
@@ -41,7 +39,7 @@ func (p Policy) Do(ctx context.Context, idempotent bool, wanted func(*outcome.Ki
 			return nil, err
 		case <-p.Stop:
 			return nil, err
-		case <-time.After(pause):
+		case <-time.After(pauses.Next()):
 		}
 		result, err = attempt()
 	}

@@ -219,10 +219,12 @@ func (s *stream) result(ctx context.Context, l *line, out *bufio.Writer) string 
 	return activity.VisibleJSON(string(text))
 }
 
-// await returns the result of a call, which it repeats while that is safe and may help.
+// await returns the result of a call, which it retries while that is safe and may help.
 func (s *stream) await(ctx context.Context, l *line, out *bufio.Writer) (result []byte, err error) {
 	var began time.Time
-	for pause := retry.FirstPause; ; pause = min(2*pause, retry.LastPause) {
+	pauses := retry.Pauses()
+	for {
+		pause := pauses.Next()
 		result, err = l.receive()
 		if err == nil || s.absent != nil || !s.retryable(err) {
 			return result, err

@@ -51,7 +51,7 @@ func (w Waiter) Until(ctx context.Context, subject string, look func(thorough bo
 func (w Waiter) until(ctx context.Context, subject string, cluster *backup.Cluster, look func(thorough bool) (string, error)) error {
 	watches := coord.NewWatches(ctx, w.Coordinator)
 	defer watches.Close()
-	pause := awaitPeriod
+	pauses := wait.Backoff{First: awaitPeriod, Last: reportPeriod}
 
 	state, reported := "the coordination service does not answer", ""
 	for report := time.Now().Add(reportPeriod); ctx.Err() == nil; {
@@ -76,10 +76,9 @@ func (w Waiter) until(ctx context.Context, subject string, cluster *backup.Clust
 			watches.Add(coord.NodesPath(typ, name), coord.ActivesPath(typ, name), coord.LowWaterMarkPath(typ, name))
 		}
 		wait.Sleep(ctx, awaitPeriod)
-		if wait.Woken(watches.Changed) || wait.Within(ctx, watches.Changed, min(pause-awaitPeriod, time.Until(report))) {
-			pause = awaitPeriod
-		} else {
-			pause = min(2*pause, reportPeriod)
+		rest := min(pauses.Next()-awaitPeriod, time.Until(report))
+		if wait.Woken(watches.Changed) || wait.Within(ctx, watches.Changed, rest) {
+			pauses.Reset()
 		}
 	}
 	if errors.Is(ctx.Err(), context.Canceled) {
