@@ -198,7 +198,7 @@ func New(opts Options, factory engine.Factory) (*Server, error) {
 	s.registerMethods()
 	s.registerVersionMethods()
 	site := web.Options{
-		Settings: opts.HTTP, Service: svc, Name: opts.Name,
+		Settings: opts.HTTP, Service: svc, Engines: Rules, Name: opts.Name,
 		Program: opts.Program, Version: version.Program, Addr: opts.Addr, Log: opts.Log,
 		Collectors: append(slices.Clone(opts.Collectors), s.metrics()), Processes: s.listClusterProcesses,
 	}

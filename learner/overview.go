@@ -7,7 +7,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/jubatus/jubatus-go/coord/records/versions"
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/learner/cluster/mix"
 	"github.com/jubatus/jubatus-go/rpc/web/overview"
@@ -26,7 +25,7 @@ func (s *Server) newActivityOverview() *overview.Reporter {
 		Metrics:  func(_ context.Context, f *activity.Metrics) { f.Active, f.Epoch = true, epoch.read() },
 		Unshared: s.learnedExamples.Load,
 	}
-	o.Versions = func(context.Context, activity.Cluster) ([]versions.Version, versions.Lineage) {
+	o.Versions = func(context.Context, activity.Cluster) ([]activity.Version, []activity.Replacement) {
 		entries, lineage := s.storedVersions()
 		return lineage.Public(entries), lineage
 	}

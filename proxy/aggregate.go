@@ -5,7 +5,6 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 	"github.com/jubatus/jubatus-go/rpc/service"
 )
@@ -16,7 +15,7 @@ var errNoResult = errors.New("no result")
 
 // aggregateResults combines results as how says, and appends the encoded value to out. results has at least one encoded
 // object, in the order of arrival.
-func aggregateResults(out []byte, how service.Aggregation, results [][]byte) ([]byte, error) {
+func aggregateResults(out []byte, how service.Aggregation, engines *service.EngineRules, results [][]byte) ([]byte, error) {
 	switch how {
 	case service.AllAnd:
 		return foldBools(out, results, func(a, b bool) bool { return a && b })
@@ -25,9 +24,9 @@ func aggregateResults(out []byte, how service.Aggregation, results [][]byte) ([]
 	case service.Merge:
 		return mergeMaps(out, results)
 	case service.Evaluate:
-		return evaluation.Merge(out, results)
+		return engines.MergeEvaluations(out, results)
 	case service.Pool:
-		return evaluation.MergeThresholds(out, results)
+		return engines.MergeThresholds(out, results)
 	default:
 		return append(out, results[0]...), nil
 	}

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/coord/records/wanted"
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/rpc/web/overview"
 )
@@ -30,7 +29,7 @@ func (p *Proxy) newActivityOverview() *overview.Reporter {
 	}
 	if view, ok := source.(*coord.View); ok {
 		o.Members = func(ctx context.Context, of activity.Cluster) ([]activity.Process, error) {
-			if name, is := strings.CutSuffix(of.Name, wanted.ChallengerSuffix); is {
+			if name, is := strings.CutSuffix(of.Name, activity.ChallengerSuffix); is {
 				if pair := p.pairs.Find(of.Type, []byte(name)); pair != nil && pair.Trial != "" {
 					return view.Members(ctx, activity.Cluster{Type: of.Type, Name: pair.Challenger})
 				}

@@ -87,7 +87,7 @@ func TestAggregate(t *testing.T) {
 		for _, r := range tt.results {
 			results = append(results, []byte(r))
 		}
-		got, err := aggregateResults([]byte("x"), tt.how, results)
+		got, err := aggregateResults([]byte("x"), tt.how, nil, results)
 		if tt.want == "" {
 			if err != errNoResult {
 				t.Errorf("%d of %q: %q, %v", tt.how, tt.results, got, err)
@@ -121,20 +121,20 @@ func TestAggregationIsAFold(t *testing.T) {
 		for range n {
 			results = append(results, drawResult(t, how))
 		}
-		all, err := aggregateResults(nil, how, results)
+		all, err := aggregateResults(nil, how, nil, results)
 		if err != nil {
 			t.Fatal(err)
 		}
 		cut := rapid.IntRange(1, n-1).Draw(t, "cut")
-		left, _ := aggregateResults(nil, how, results[:cut])
-		right, _ := aggregateResults(nil, how, results[cut:])
-		grouped, err := aggregateResults(nil, how, [][]byte{left, right})
+		left, _ := aggregateResults(nil, how, nil, results[:cut])
+		right, _ := aggregateResults(nil, how, nil, results[cut:])
+		grouped, err := aggregateResults(nil, how, nil, [][]byte{left, right})
 		if err != nil || !bytes.Equal(grouped, all) {
 			t.Fatalf("% x grouped is % x, %v", all, grouped, err)
 		}
 		if how == service.AllAnd || how == service.AllOr {
 			slices.Reverse(results)
-			if reversed, _ := aggregateResults(nil, how, results); !bytes.Equal(reversed, all) {
+			if reversed, _ := aggregateResults(nil, how, nil, results); !bytes.Equal(reversed, all) {
 				t.Fatalf("% x reversed is % x", all, reversed)
 			}
 		}

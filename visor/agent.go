@@ -111,7 +111,7 @@ func New(o Options) *Agent {
 	a.server = a.newRPCServer()
 	a.overview = a.newActivityOverview()
 	web.Attach(a.server, web.Options{
-		Settings: o.HTTP, Program: "jubavisor", Version: version.Program, Addr: o.Host,
+		Settings: o.HTTP, Engines: o.Engines, Program: "jubavisor", Version: version.Program, Addr: o.Host,
 		Overview: a.overview, Ready: a.checkReady, Log: o.Log,
 		Collectors: append(slices.Clone(o.Collectors), a.newMetricsCollector()), Processes: a.listClusterProcesses,
 	})

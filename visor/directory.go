@@ -12,7 +12,6 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/files"
 	"github.com/jubatus/jubatus-go/internal/statedir"
-	"github.com/jubatus/jubatus-go/learner/disk/saves"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -114,5 +113,5 @@ func (a *Agent) checkStateDirectories() error {
 	if err := statedir.Prepare(a.stateDirsFolder()); err != nil {
 		return err
 	}
-	return saves.CheckSpace(a.stateDirsFolder(), 0)
+	return files.CheckSpace(a.stateDirsFolder(), 0)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/access"
 	"github.com/jubatus/jubatus-go/rpc/access/role"
+	"github.com/jubatus/jubatus-go/rpc/service"
 	"github.com/jubatus/jubatus-go/rpc/web"
 	"github.com/jubatus/jubatus-go/rpc/web/overview"
 )
@@ -96,6 +97,7 @@ type Options struct {
 
 	Access     access.Settings
 	HTTP       web.Settings
+	Engines    service.EngineRules    // for the web page
 	Collectors []prometheus.Collector // further metrics for Prometheus
 	Log        *slog.Logger
 	Overview   overview.Settings

@@ -101,7 +101,7 @@ func startGateway(t *testing.T, service *coordtest.Fake) string {
 	id := coord.Identity{Host: "127.0.0.1", Port: gatewayPort}
 	presence.Keep(coord.ProxyPath(activity.Gateway, id), []byte(manifest.ProxyEntry))
 
-	gateway := proxy.New(proxy.Options{Coordinator: session, View: view, Addr: id.Host, Port: id.Port, Dial: nettest.Dialer(t)})
+	gateway := proxy.New(proxy.Options{Engines: learner.Rules, Coordinator: session, View: view, Addr: id.Host, Port: id.Port, Dial: nettest.Dialer(t)})
 	listener := nettest.Listen(t, id.Port)
 	var serving sync.WaitGroup
 	serving.Go(func() { gateway.Serve(listener) }) //nolint:errcheck // it ends with Close

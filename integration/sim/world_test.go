@@ -182,7 +182,7 @@ func (w *world) proxyOn(host string, port int) (kill func()) {
 	log := w.logger("proxy "+host, &w.log)
 	view := coord.NewView(p.session, log)
 	s, _ := service.Lookup(w.engine.typ)
-	x := proxy.New(proxy.Options{Service: s, View: view, Coordinator: p.session, Addr: "127.0.0.1", Port: port, Threads: 1, Dial: p.dial, Log: log})
+	x := proxy.New(proxy.Options{Engines: learner.Rules, Service: s, View: view, Coordinator: p.session, Addr: "127.0.0.1", Port: port, Threads: 1, Dial: p.dial, Log: log})
 	l := listener{nettest.Listen(w.t, port), p}
 	w.background.Go(func() { x.Serve(l) }) //nolint:errcheck // it ends with Close
 	return sync.OnceFunc(func() {

@@ -52,7 +52,7 @@ func (s *Servers) Save(ctx context.Context, to *Writer, named []Cluster, w io.Wr
 	for _, c := range all {
 		text := c.String() + ": configuration only, because it was not named\n"
 		if slices.Contains(named, c) {
-			optional := everything && strings.HasSuffix(c.Name, wanted.ChallengerSuffix) && record.Has(c.Type, record.Cluster(c.Type, c.Name))
+			optional := everything && strings.HasSuffix(c.Name, activity.ChallengerSuffix) && record.Has(c.Type, record.Cluster(c.Type, c.Name))
 			if text, err = s.saveOne(ctx, c, to, optional, &failed); err != nil {
 				return fmt.Errorf("the model of %s: %w\nNo backup was written", c, err)
 			}

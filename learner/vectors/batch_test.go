@@ -10,7 +10,6 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/features/fv"
 	"github.com/jubatus/jubatus-go/learner/vectors"
-	"github.com/jubatus/jubatus-go/learner/vectors/lists"
 	"github.com/jubatus/jubatus-go/rpc/datum"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 	"github.com/jubatus/jubatus-go/rpc/service"
@@ -34,7 +33,7 @@ func convert(d *datum.Datum, v *fv.Vector) error {
 // trainer returns a handler that learns from pairs of a number and a datum.
 func trainer(do func(head uint64, v *fv.Vector) error) engine.Handler {
 	learn := func(head uint64, _ *datum.Datum, v *fv.Vector, _ *struct{}, _ bool) error { return do(head, v) }
-	return lists.Train(lists.Trainer[uint64, struct{}]{Read: (*mpack.Reader).Uint64, Convert: convert, Learn: learn})
+	return vectors.Train(vectors.Trainer[uint64, struct{}]{Read: (*mpack.Reader).Uint64, Convert: convert, Learn: learn})
 }
 
 // learn calls a trainer.

@@ -55,8 +55,8 @@ const (
 	AllAnd                      // logical and
 	AllOr                       // logical or
 	Merge                       // union of maps, later answers override
-	Evaluate                    // sum of evaluations, see package evaluation
-	Pool                        // thresholds for the answers of all servers, see package evaluation
+	Evaluate                    // sum of evaluations; see EngineRules
+	Pool                        // thresholds for the answers of all servers; see EngineRules
 )
 
 // Field is an argument, a result or a member of a struct.

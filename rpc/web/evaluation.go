@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/activity"
-	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
 	"github.com/jubatus/jubatus-go/rpc/jsonwire"
 	"github.com/jubatus/jubatus-go/rpc/outcome"
 	"github.com/jubatus/jubatus-go/rpc/service"
@@ -112,7 +111,7 @@ func (s *site) evaluate(ctx context.Context, of activity.Cluster, redacted bool)
 	if err != nil {
 		return nil, err
 	}
-	sum, err := evaluation.Merge(nil, results)
+	sum, err := s.Engines.MergeEvaluations(nil, results)
 	if err == nil && redacted {
 		sum, err = redact.Result(services, m.Name, sum)
 	}

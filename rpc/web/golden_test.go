@@ -19,6 +19,7 @@ import (
 	"github.com/jubatus/jubatus-go/integration/testkit/poll"
 	"github.com/jubatus/jubatus-go/integration/testkit/race"
 	"github.com/jubatus/jubatus-go/integration/testkit/servertest"
+	"github.com/jubatus/jubatus-go/learner"
 	"github.com/jubatus/jubatus-go/proxy"
 	"github.com/jubatus/jubatus-go/rpc/jsonwire"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -88,7 +89,7 @@ func inFront(t *testing.T, s *service.Service, server string) (addr string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := proxy.New(proxy.Options{Service: s, View: single(id), Timeout: waitLimit, PoolExpire: waitLimit})
+	p := proxy.New(proxy.Options{Engines: learner.Rules, Service: s, View: single(id), Timeout: waitLimit, PoolExpire: waitLimit})
 	l := listen(t)
 	ended := make(chan error, 1)
 	go func() { ended <- p.Serve(l) }()

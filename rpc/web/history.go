@@ -6,8 +6,6 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/jubatus/jubatus-go/coord/records/versions"
-	"github.com/jubatus/jubatus-go/coord/records/wanted"
 	"github.com/jubatus/jubatus-go/internal/activity"
 )
 
@@ -27,10 +25,10 @@ func (s *site) history(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	result := struct {
-		Versions     []versions.Version `json:"versions"`
-		Replacements versions.Lineage   `json:"replacements"`
-		Challenger   json.RawMessage    `json:"challenger"`
-	}{Versions: []versions.Version{}, Replacements: versions.Lineage{}}
+		Versions     []activity.Version     `json:"versions"`
+		Replacements []activity.Replacement `json:"replacements"`
+		Challenger   json.RawMessage        `json:"challenger"`
+	}{Versions: []activity.Version{}, Replacements: []activity.Replacement{}}
 	if list := s.Overview.Versions; list != nil {
 		kept, lineage := list(r.Context(), of)
 		result.Versions = append(result.Versions, kept...)
@@ -39,7 +37,7 @@ func (s *site) history(w http.ResponseWriter, r *http.Request) {
 	if s.Proxy {
 		ctx, cancel := context.WithTimeout(r.Context(), challengerLimit)
 		defer cancel()
-		other := activity.Cluster{Type: of.Type, Name: of.Name + wanted.ChallengerSuffix}
+		other := activity.Cluster{Type: of.Type, Name: of.Name + activity.ChallengerSuffix}
 		if text, err := s.latestEvaluation(ctx, other, hasQueryRole(r)); err == nil {
 			result.Challenger = text
 		}

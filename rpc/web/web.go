@@ -60,6 +60,7 @@ func (s Settings) Check() error {
 type Options struct {
 	Settings
 	Service *service.Service // nil: no methods can be called
+	Engines service.EngineRules
 	Proxy   bool             // calls have to name a cluster
 	Models  *catalog.Catalog // of a gateway, which is a proxy without a Service
 	Name    string           // of the server's own cluster; may be empty

@@ -15,6 +15,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/daemon"
 	"github.com/jubatus/jubatus-go/internal/version"
 	"github.com/jubatus/jubatus-go/internal/wait"
+	"github.com/jubatus/jubatus-go/learner"
 	"github.com/jubatus/jubatus-go/proxy"
 	"github.com/jubatus/jubatus-go/rpc/access/token"
 	"github.com/jubatus/jubatus-go/visor"
@@ -135,7 +136,7 @@ func (r *agent) gateway(c coord.Coordinator, view proxy.View, bind string, servi
 		Threads: daemon.Threads(), Timeout: gatewayIdle, PoolExpire: gatewayPoolIdle,
 		InterconnectTimeout: time.Duration(r.InterconnectTimeout) * time.Second,
 		ZooKeeper:           r.location.String(), ZooKeeperTimeout: r.ZooKeeperTimeout,
-		Limits: r.limits, Access: r.access, HTTP: r.http(), Overview: overview,
+		Limits: r.limits, Access: r.access, HTTP: r.http(), Engines: learner.Rules, Overview: overview,
 		Serving: serving, Log: r.logger,
 	})
 }

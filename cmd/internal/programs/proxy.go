@@ -15,6 +15,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/daemon"
 	"github.com/jubatus/jubatus-go/internal/procinfo"
 	"github.com/jubatus/jubatus-go/internal/version"
+	"github.com/jubatus/jubatus-go/learner"
 	"github.com/jubatus/jubatus-go/learner/engine/config"
 	"github.com/jubatus/jubatus-go/proxy"
 	"github.com/jubatus/jubatus-go/rpc/service"
@@ -156,6 +157,7 @@ func (r *proxyServer) serve(ctx context.Context) (err error) {
 		Limits:     r.limits,
 		Access:     r.access,
 		HTTP:       r.http(),
+		Engines:    learner.Rules,
 		Collectors: r.collectors(),
 		Overview:   r.overview(),
 

@@ -62,7 +62,7 @@ func (r *server) addVersions(o *learner.Options) {
 }
 
 // versions returns those of a wanted model and its lineage, for the page. It has none while the cluster does not answer.
-func (p *process) versions(ctx context.Context, of activity.Cluster) ([]versions.Version, versions.Lineage) {
+func (p *process) versions(ctx context.Context, of activity.Cluster) ([]activity.Version, []activity.Replacement) {
 	c := p.up.coordinator.Load()
 	if c == nil || !(*c).Session().Valid {
 		return nil, nil

@@ -18,6 +18,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/ensemble"
 	"github.com/jubatus/jubatus-go/internal/wait"
+	"github.com/jubatus/jubatus-go/learner"
 	"github.com/jubatus/jubatus-go/learner/engine/config"
 	"github.com/jubatus/jubatus-go/rpc/service"
 	"github.com/jubatus/jubatus-go/visor"
@@ -222,6 +223,7 @@ func (r *agent) serve(ctx context.Context, executable string) error {
 		StateDir:   r.stateDir,
 		Access:     r.access,
 		HTTP:       r.http(),
+		Engines:    learner.Rules,
 		Collectors: r.collectors(),
 		Log:        r.logger,
 		Overview:   r.overview(),

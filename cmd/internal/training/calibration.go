@@ -7,14 +7,14 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/training/examples"
 	"github.com/jubatus/jubatus-go/cmd/internal/training/score"
 	"github.com/jubatus/jubatus-go/learner/engine/typed"
-	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
+	"github.com/jubatus/jubatus-go/learner/feedback/calibration"
 )
 
-// calibration collects what the answers to a test say about the thresholds of a rare label, or about the ranges of a regression.
-type calibration struct {
+// calibrationTest collects what the answers to a test say about the thresholds of a rare label, or about the ranges of a regression.
+type calibrationTest struct {
 	model         *estimator.Model
 	probabilities bool // whether a classifier's scores are
-	ranking       evaluation.Ranking
+	ranking       calibration.Ranking
 	pairs         []typed.Pair // the latest
 }
 
@@ -22,7 +22,7 @@ type calibration struct {
 const testedPairs = 5000
 
 // beginCalibration makes the answers of a trained candidate include the probability of its rare label.
-func beginCalibration(c *Candidate) *calibration {
+func beginCalibration(c *Candidate) *calibrationTest {
 	k, err := examples.Configured(c.Model.Type, c.Config)
 	if err != nil || !k.Guessing { // only these models have calibrated probabilities without a factor, and quantiles
 		return nil
@@ -30,11 +30,11 @@ func beginCalibration(c *Candidate) *calibration {
 	if label, ok := c.Learned.RareLabel(); ok {
 		c.Model.Chosen = []string{label}
 	}
-	return &calibration{model: c.Model, probabilities: k.Probabilities}
+	return &calibrationTest{model: c.Model, probabilities: k.Probabilities}
 }
 
 // add counts the answer to a row of the test. It does nothing for nil.
-func (t *calibration) add(x examples.Truth, a estimator.Answer) {
+func (t *calibrationTest) add(x examples.Truth, a estimator.Answer) {
 	switch {
 	case t == nil:
 	case t.model.Type == "regression":
@@ -51,7 +51,7 @@ func (t *calibration) add(x examples.Truth, a estimator.Answer) {
 
 // finish completes a candidate. A regression in this process takes the errors of the test for its quantiles. Without a test, the
 // thresholds are those of the latest learned rows.
-func (t *calibration) finish(ctx context.Context, c *Candidate) {
+func (t *calibrationTest) finish(ctx context.Context, c *Candidate) {
 	if t == nil {
 		return
 	}

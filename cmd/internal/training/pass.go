@@ -19,7 +19,7 @@ type pass struct {
 	model       *estimator.Model
 	rows        *examples.Converter
 	score       *score.Score
-	calibration *calibration   // nil unless it is a test
+	calibration *calibrationTest   // nil unless it is a test
 	step        func(rows int) // is called with the number of rows that were processed
 	limit       time.Duration  // ends the pass with an error; 0 for none
 	learn       bool

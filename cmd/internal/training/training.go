@@ -126,7 +126,7 @@ func (r *Trainer) measure(ctx context.Context, c *Candidate, limit time.Duration
 	if s, ok := m.Transport().(interface{ Settle() }); ok && err == nil {
 		s.Settle()
 	}
-	calibration := beginCalibration(c)
+	calibrating := beginCalibration(c)
 	known := &examples.Knowledge{}
 	if err == nil && r.Tests != nil && r.Tests.Format().Sparse() {
 		known, err = m.Knowledge(ctx)
@@ -137,7 +137,7 @@ func (r *Trainer) measure(ctx context.Context, c *Candidate, limit time.Duration
 		c.Tested = score.New(m.Type)
 		c.Tested.CompareWith(c.Learned.Usual())
 		r.Tests.Follow(r.Rows, c.Labels, known)
-		test := pass{model: m, rows: r.Tests, score: c.Tested, calibration: calibration, step: step, limit: limit}
+		test := pass{model: m, rows: r.Tests, score: c.Tested, calibration: calibrating, step: step, limit: limit}
 		if err = test.run(ctx); err == nil && c.Tested.Rows == 0 {
 			err = r.Tests.Explain(errors.New("no row of the test has a label"))
 		}
@@ -147,7 +147,7 @@ func (r *Trainer) measure(ctx context.Context, c *Candidate, limit time.Duration
 		}
 	}
 	if err == nil {
-		calibration.finish(ctx, c)
+		calibrating.finish(ctx, c)
 	}
 	c.Seconds = time.Since(begin).Seconds()
 	return err

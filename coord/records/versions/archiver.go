@@ -63,7 +63,7 @@ func (a *Archiver) Due(p Policy, origin Replacement, now time.Time) bool {
 	a.origin = origin
 	a.next = now.Add(pause)
 	all := a.Store.List(a.ID)
-	if origin.lacksVersion(all) {
+	if lacksVersion(origin, all) {
 		return true
 	}
 	all = slices.DeleteFunc(all, func(e Entry) bool { return e.Cause != Scheduled }) // commands do not postpone the schedule
@@ -196,7 +196,7 @@ func (a *Archiver) Keep(ctx context.Context, m Model, r Request) (e Entry, added
 		}
 	}
 	after := ""
-	if origin := a.Store.Lineage(a.ID).Latest(); cause == Scheduled && origin.lacksVersion(known) && time.Since(origin.Time) < probePeriod {
+	if origin := a.Store.Lineage(a.ID).Latest(); cause == Scheduled && lacksVersion(origin, known) && time.Since(origin.Time) < probePeriod {
 		after = origin.Cause
 	}
 	err = a.Store.Add(a.ID, func(path string) (_ Entry, err error) {

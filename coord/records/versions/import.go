@@ -5,6 +5,7 @@ import (
 	"os"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/files"
 )
 
@@ -24,7 +25,7 @@ func (a *Archiver) Import(ctx context.Context, m Model, f ModelFile) (Version, e
 
 	// The file may be the wrong one, so it must not displace the newest version.
 	newest := lastNumber(a.Store.List(a.ID))
-	v := Version{Time: time.Now(), Examples: f.Examples, Size: info.Size(), After: File}
+	v := Version{Time: time.Now(), Examples: f.Examples, Size: info.Size(), After: activity.AfterFile}
 	err = a.Store.Add(a.ID, func(path string) (_ Entry, err error) {
 		if err := a.Store.makeRoom(a.ID, v.Size, newest); err != nil {
 			return Entry{}, err

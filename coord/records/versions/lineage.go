@@ -23,20 +23,6 @@ import (
 //
 // So a lineage records each replacement of the model. Between two replacements, each version descends from the one before it.
 
-// Replacement is a moment at which another model took the place of the one that answered.
-type Replacement struct {
-	Time time.Time `json:"time"`
-	// Cause is the command that has replaced the model, such as Rollback. It is empty for the first model of a history.
-	Cause string `json:"cause,omitempty"`
-	// From is the number of the version to which a rollback has returned. It is 0 for other causes, and for a file that
-	// could not become a version because the disk had no room.
-	From uint64 `json:"from,omitempty"`
-	// Model and Epoch together identify the new model. Model is the id of the wanted model, which a promotion changes.
-	// A standalone server has none.
-	Model string `json:"model,omitempty"`
-	Epoch uint64 `json:"epoch"`
-}
-
 // Lineage has the latest replacements in a history, the oldest first. Successive ones differ in Model or Epoch.
 // A lineage is never changed in place, because copies of a record share it.
 type Lineage []Replacement
@@ -82,7 +68,7 @@ func (l Lineage) Redated(t time.Time) Lineage {
 }
 
 // precedes reports whether a version has the model that a replacement has brought, or a later state of that.
-func (r Replacement) precedes(e Entry) bool {
+func precedes(r Replacement, e Entry) bool {
 	if e.Imported() {
 		return false
 	}
@@ -96,10 +82,10 @@ func (r Replacement) precedes(e Entry) bool {
 
 // lacksVersion reports whether a replacement has brought a trained model that none of the entries has. The archiver then
 // stores it ahead of its schedule, because no rollback could return to it.
-func (r Replacement) lacksVersion(entries []Entry) bool {
+func lacksVersion(r Replacement, entries []Entry) bool {
 	trained := slices.Contains([]string{Load, Restore, Promote, Rollback}, r.Cause)
 	wasVersion := r.From != 0
-	return trained && !wasVersion && !slices.ContainsFunc(entries, r.precedes)
+	return trained && !wasVersion && !slices.ContainsFunc(entries, func(e Entry) bool { return precedes(r, e) })
 }
 
 // At returns the latest version from which the model at a time has descended. The entries must be in ascending order.
@@ -108,14 +94,15 @@ func (l Lineage) At(entries []Entry, t time.Time) (Entry, error) {
 	until := keptUntil(entries, t)
 	var origin Replacement
 	for _, r := range l {
-		if !r.Time.After(t) || r.Cause != "" && slices.ContainsFunc(until, r.precedes) {
+		follows := func(e Entry) bool { return precedes(r, e) }
+		if !r.Time.After(t) || r.Cause != "" && slices.ContainsFunc(until, follows) {
 			origin = r
 		}
 	}
 
 	// Its latest version is the answer. Until it has one, the target of its rollback stands for it.
 	for _, e := range slices.Backward(until) {
-		if origin.precedes(e) {
+		if precedes(origin, e) {
 			return e, nil
 		}
 	}
@@ -173,14 +160,14 @@ func (l Lineage) Last(entries []Entry) (Entry, error) {
 	}
 
 	sinceRollback := func(e Entry) bool {
-		if rollback < 0 || l[rollback].precedes(e) {
+		if rollback < 0 || precedes(l[rollback], e) {
 			return true
 		}
 
 		// Versions of later models count, too. The lineage can lack an epoch that has ended at once, but epochs only grow.
 		later := l[rollback+1:]
 		inLaterEpoch := len(later) > 0 && e.State.Epoch > l[rollback].Epoch
-		ofLaterModel := slices.ContainsFunc(later, func(r Replacement) bool { return r.precedes(e) })
+		ofLaterModel := slices.ContainsFunc(later, func(r Replacement) bool { return precedes(r, e) })
 		keptByRollback := e.Cause == Rollback // it has the discarded model
 		return !keptByRollback && (inLaterEpoch || ofLaterModel)
 	}
@@ -218,7 +205,7 @@ func (l Lineage) ancestors(entries []Entry) map[uint64]bool {
 	for {
 		origin := l.Latest()
 		for _, e := range entries {
-			if origin.precedes(e) {
+			if precedes(origin, e) {
 				found[e.Number] = true
 			}
 		}
@@ -235,7 +222,7 @@ func (l Lineage) ancestors(entries []Entry) map[uint64]bool {
 
 		// Continue with the model that the target is a version of.
 		entries = entries[:at]
-		for !l.Latest().precedes(target) {
+		for !precedes(l.Latest(), target) {
 			l = l[:len(l)-1]
 		}
 	}

@@ -13,33 +13,9 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/jubatus/jubatus-go/internal/activity"
 )
-
-// Version is what users see of a version.
-type Version struct {
-	Number   uint64             `json:"version"`
-	Time     time.Time          `json:"time"` // it has no later update
-	Examples uint64             `json:"examples"`
-	Size     int64              `json:"size"`
-	Quality  map[string]float64 `json:"quality,omitempty"`
-	// Cause is the command before which it was kept, or Scheduled.
-	Cause string `json:"cause,omitempty"`
-	// After is the command that has brought the model, if the version was kept only because it had none. It is File
-	// if the version is imported.
-	After string `json:"after,omitempty"`
-	// Discarded is set if the present model does not descend from the version. It is not stored.
-	Discarded bool `json:"discarded,omitempty"`
-}
-
-// File is Version.After for an imported version.
-const File = "file"
-
-// Imported reports whether the version is a file that a rollback or a start was given. It is not a state of the model that
-// answered at its time, and has no ancestors.
-func (v Version) Imported() bool { return v.After == File }
-
-// When returns the local time of a version. It is rounded up, so that it is not before the version.
-func (v Version) When() string { return v.Time.Add(time.Second - 1).Local().Format(time.DateTime) }
 
 // The causes of a version.
 const (
@@ -145,3 +121,8 @@ func formatDuration(d time.Duration) string {
 	}
 	return d.String()
 }
+
+type (
+	Version     = activity.Version
+	Replacement = activity.Replacement
+)

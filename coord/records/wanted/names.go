@@ -25,8 +25,6 @@ const (
 	// alternateClusterSuffix turns NAME into NAME@2, the other of the two clusters in which the models called NAME can
 	// run.
 	alternateClusterSuffix = "@2"
-	// ChallengerSuffix is appended to a model's name to form the name by which users know its challenger.
-	ChallengerSuffix = "@challenger"
 )
 
 // NameRule describes the names that ValidName accepts.
@@ -41,7 +39,7 @@ func ValidName(name string) bool {
 
 // Base strips the suffix @2 or @challenger from name. The result is the name by which clients call the current model.
 func Base(name string) string {
-	return strings.TrimSuffix(strings.TrimSuffix(name, alternateClusterSuffix), ChallengerSuffix)
+	return strings.TrimSuffix(strings.TrimSuffix(name, alternateClusterSuffix), activity.ChallengerSuffix)
 }
 
 // Clusters returns the two cluster names that belong to name: NAME and NAME@2.
@@ -75,7 +73,7 @@ func (r Record) Name(typ, cluster string) string {
 	case !r.Has(typ, cluster):
 		return cluster
 	case r.Models[cluster].Challenger:
-		return Base(cluster) + ChallengerSuffix
+		return Base(cluster) + activity.ChallengerSuffix
 	}
 	return Base(cluster)
 }
@@ -127,7 +125,7 @@ func (r Record) Pairs() (all []Pair) {
 // Pair returns the Pair of the model name. It returns false if that name has no current model.
 func (r Record) Pair(name string) (Pair, bool) {
 	current, ok := r.Find(Base(name))
-	other, _ := r.Find(Base(name) + ChallengerSuffix)
+	other, _ := r.Find(Base(name) + activity.ChallengerSuffix)
 	p := Pair{Type: r.Models[current].Type, Name: Base(name), Current: current, Challenger: other}
 	if m := r.Models[other]; m.Receives && !m.Deleted {
 		p.Trial = min(m.ID, r.Models[current].ID) + max(m.ID, r.Models[current].ID)
@@ -183,7 +181,7 @@ func (n Names) Model(typ, cluster string) string {
 		case p.Type == typ && p.Current == cluster:
 			return p.Name
 		case p.Type == typ && p.Challenger == cluster && cluster != "":
-			return p.Name + ChallengerSuffix
+			return p.Name + activity.ChallengerSuffix
 		}
 	}
 	return cluster
@@ -195,7 +193,7 @@ func (n Names) Cluster(typ, name string) string {
 		switch {
 		case p.Type == typ && p.Name == name:
 			return p.Current
-		case p.Type == typ && p.Challenger != "" && p.Name+ChallengerSuffix == name:
+		case p.Type == typ && p.Challenger != "" && p.Name+activity.ChallengerSuffix == name:
 			return p.Challenger
 		}
 	}

@@ -10,7 +10,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/records/wanted"
-	"github.com/jubatus/jubatus-go/learner/cluster/member"
+	"github.com/jubatus/jubatus-go/learner/disk/durable"
 )
 
 // This file takes over the predictions in default state directories that no server will use again, because they are from
@@ -21,7 +21,7 @@ func (s *Service) claim(ctx context.Context, state string) {
 	cluster := s.server.Cluster
 	folder := filepath.Dir(state)
 	abandoned := waitingDirs(folder, func(dir string) bool {
-		return dir != state && (strings.HasSuffix(dir, ".old") || cluster.Member.Rank(dir) == member.Foreign)
+		return dir != state && (strings.HasSuffix(dir, ".old") || cluster.Member.Rank(dir) == durable.RankForeign)
 	})
 	if rival := cluster.endedRival(ctx, folder); rival != "" {
 		abandoned = append(abandoned, waitingDirs(rival, func(string) bool { return true })...)

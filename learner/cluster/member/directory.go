@@ -10,17 +10,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord/records/manifest"
 	"github.com/jubatus/jubatus-go/internal/files"
 	"github.com/jubatus/jubatus-go/learner/cluster/membership"
-)
-
-// Rank is how well a state directory suits a server.
-type Rank uint8
-
-// The ranks.
-const (
-	Unknown  Rank = iota // it has never seen a manifest
-	Foreign              // it belongs to another cluster
-	Former               // it is not in the roster
-	Enrolled             // it is in the roster
+	"github.com/jubatus/jubatus-go/learner/disk/durable"
 )
 
 // belongs reports whether the card is of the cluster with a manifest, in a service.
@@ -100,20 +90,20 @@ func (m *Member) cardIn(dir string) (card, error) {
 	return c, err
 }
 
-// Rank ranks a default directory.
-func (m *Member) Rank(dir string) Rank {
+// durable.Rank ranks a default directory.
+func (m *Member) Rank(dir string) durable.Rank {
 	c, err := m.cardIn(dir)
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	switch {
 	case err != nil || c.cached.Legacy: // Open reports the error
-		return Unknown
+		return durable.RankUnknown
 	case !c.belongs(m.record, m.card.Service):
-		return Foreign
+		return durable.RankForeign
 	case m.record.Has(c.ID) || m.record.Legacy && c.serving():
-		return Enrolled
+		return durable.RankEnrolled
 	}
-	return Former
+	return durable.RankFormer
 }
 
 // Open takes the identity of the state directory, which is locked, or gives it a new one.

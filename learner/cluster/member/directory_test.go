@@ -8,6 +8,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/records/manifest"
 	"github.com/jubatus/jubatus-go/learner/cluster/membership"
+	"github.com/jubatus/jubatus-go/learner/disk/durable"
 )
 
 func (r *rig) serviceID() string {
@@ -37,20 +38,20 @@ func TestOpenTakesTheIdentityOfTheDirectory(t *testing.T) {
 		card     func(*card)
 		manifest func(*manifest.Manifest)
 		explicit bool
-		rank     Rank
+		rank     durable.Rank
 		keepsID  bool
 		err      error
 	}{
-		{"a member", sameCard, sameManifest, false, Enrolled, true, nil},
-		{"a former member", sameCard, func(m *manifest.Manifest) { *m = m.Forget("earlier") }, false, Former, true, nil},
-		{"a member whose manifest is lost", sameCard, makeLegacy, false, Enrolled, true, nil},
-		{"a leaving member whose manifest is lost", func(c *card) { c.Leaving = true }, makeLegacy, false, Former, true, nil},
-		{"a server that has seen no manifest", func(c *card) { makeLegacy(&c.cached) }, sameManifest, false, Unknown, true, nil},
-		{"another name", func(c *card) { c.Name = "other" }, sameManifest, false, Unknown, false, nil},
-		{"another type", func(c *card) { c.Type = "other" }, sameManifest, false, Unknown, false, nil},
-		{"another cluster", sameCard, makeForeign, true, Foreign, false, membership.ErrForeign},
-		{"a default directory in a new service", otherService, makeLegacy, false, Foreign, false, membership.ErrForeign},
-		{"a chosen directory in a new service", otherService, makeLegacy, true, Foreign, true, nil},
+		{"a member", sameCard, sameManifest, false, durable.RankEnrolled, true, nil},
+		{"a former member", sameCard, func(m *manifest.Manifest) { *m = m.Forget("earlier") }, false, durable.RankFormer, true, nil},
+		{"a member whose manifest is lost", sameCard, makeLegacy, false, durable.RankEnrolled, true, nil},
+		{"a leaving member whose manifest is lost", func(c *card) { c.Leaving = true }, makeLegacy, false, durable.RankFormer, true, nil},
+		{"a server that has seen no manifest", func(c *card) { makeLegacy(&c.cached) }, sameManifest, false, durable.RankUnknown, true, nil},
+		{"another name", func(c *card) { c.Name = "other" }, sameManifest, false, durable.RankUnknown, false, nil},
+		{"another type", func(c *card) { c.Type = "other" }, sameManifest, false, durable.RankUnknown, false, nil},
+		{"another cluster", sameCard, makeForeign, true, durable.RankForeign, false, membership.ErrForeign},
+		{"a default directory in a new service", otherService, makeLegacy, false, durable.RankForeign, false, membership.ErrForeign},
+		{"a chosen directory in a new service", otherService, makeLegacy, true, durable.RankForeign, true, nil},
 	} {
 		simulate(t, tc.name, func(t *testing.T, r *rig) {
 			r.leaveCard(tc.card)

@@ -11,8 +11,18 @@ import (
 	"strings"
 
 	"github.com/jubatus/jubatus-go/internal/files"
-	"github.com/jubatus/jubatus-go/learner/cluster/member"
 	"github.com/jubatus/jubatus-go/learner/disk/checkpoint"
+)
+
+// Rank is how well a state directory suits a server.
+type Rank uint8
+
+// The ranks.
+const (
+	RankUnknown  Rank = iota // it has never seen a manifest
+	RankForeign              // it belongs to another cluster
+	RankFormer               // it is not in the roster
+	RankEnrolled             // it is in the roster
 )
 
 // The default state directories of a cluster's servers on one machine share a folder. Each is named after the address
@@ -53,14 +63,14 @@ func (d *stateDirectory) chooseAndLock() error {
 		return d.createAndLock()
 	}
 	switch own {
-	case member.Foreign:
+	case RankForeign:
 		var to, until string
 		to, until, err = d.renameAsRetired()
 		if err == nil {
 			d.Log.Warn("the state directory belongs to another cluster with the same name, and was moved to " + to + ". Its files stay " + until + ". " + d.recoveryAdviceText())
 			d.takeOverUnusedDir(false)
 		}
-	case member.Unknown, member.Former:
+	case RankUnknown, RankFormer:
 		d.takeOverUnusedDir(true)
 	}
 	if err := errors.Join(err, held.Close()); err != nil {
@@ -80,19 +90,19 @@ func (d *stateDirectory) recoveryAdviceText() string {
 // rankForTakeover rates how suitable dir, an existing default state directory, is for this server to take over. If
 // Options.Rank cannot tell, as for directories that the old release e1f43a6 (a commit hash) has written, it judges by
 // the cluster id in the lock file.
-func (d *stateDirectory) rankForTakeover(dir string) member.Rank {
+func (d *stateDirectory) rankForTakeover(dir string) Rank {
 	if d.Rank != nil {
-		if r := d.Rank(dir); r != member.Unknown {
+		if r := d.Rank(dir); r != RankUnknown {
 			return r
 		}
 	}
 	switch readClusterID(dir) {
 	case "":
-		return member.Unknown
+		return RankUnknown
 	case d.ID:
-		return member.Former
+		return RankFormer
 	}
-	return member.Foreign
+	return RankForeign
 }
 
 // takeOverUnusedDir takes over the state directory of a server that is not running. It prefers the directory of a
@@ -103,7 +113,7 @@ func (d *stateDirectory) rankForTakeover(dir string) member.Rank {
 func (d *stateDirectory) takeOverUnusedDir(swap bool) {
 	folder := filepath.Dir(d.Dir)
 	all, _ := listStateDirs(folder) //nolint:errcheck // createAndLock reports an unusable folder
-	ranks := map[string]member.Rank{}
+	ranks := map[string]Rank{}
 	for _, info := range all {
 		ranks[info.Name()] = d.rankForTakeover(filepath.Join(folder, info.Name()))
 	}
@@ -111,8 +121,8 @@ func (d *stateDirectory) takeOverUnusedDir(swap bool) {
 	for _, info := range all {
 		// A former member's directory is better than none, but no better than the one that a swap would give up.
 		rank := ranks[info.Name()]
-		replacesMissingDir := rank == member.Former && !swap
-		suitable := rank == member.Enrolled || replacesMissingDir
+		replacesMissingDir := rank == RankFormer && !swap
+		suitable := rank == RankEnrolled || replacesMissingDir
 
 		if suitable && d.takeOverDirIfUnlocked(filepath.Join(folder, info.Name()), swap) {
 			d.Log.Info(fmt.Sprintf("this server continues with the state of %s, which does not run", info.Name()))
@@ -207,7 +217,7 @@ func (d *stateDirectory) findCompatibleRetiredDir() (found string) {
 	var best []int64
 	for _, e := range entries {
 		dir := filepath.Join(folder, e.Name())
-		if !strings.HasSuffix(dir, retiredSuffix) || d.rankForTakeover(dir) == member.Foreign {
+		if !strings.HasSuffix(dir, retiredSuffix) || d.rankForTakeover(dir) == RankForeign {
 			continue
 		}
 		list, err := checkpoint.List(dir)

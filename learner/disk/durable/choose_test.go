@@ -4,29 +4,27 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
-
-	"github.com/jubatus/jubatus-go/learner/cluster/member"
 )
 
 // A server continues with the free default directory that its cluster needs most, and never with one of another cluster.
 func TestChoiceOfADefaultDirectory(t *testing.T) {
-	const none member.Rank = 255
+	const none Rank = 255
 	for name, test := range map[string]struct {
-		own, other member.Rank // the directories for the server's address, and for another one
-		inUse      bool        // the other directory
+		own, other Rank // the directories for the server's address, and for another one
+		inUse      bool // the other directory
 		want       string
 	}{
-		"only another member":        {none, member.Enrolled, false, "other"},
-		"only a former member":       {none, member.Former, false, "other"},
-		"only a running member":      {none, member.Enrolled, true, ""},
-		"only another cluster":       {none, member.Foreign, false, ""},
-		"two members":                {member.Enrolled, member.Enrolled, false, "own"},
-		"two former members":         {member.Former, member.Former, false, "own"},
-		"only the other is a member": {member.Former, member.Enrolled, false, "other"},
-		"its own is foreign":         {member.Foreign, member.Former, false, "other"},
+		"only another member":        {none, RankEnrolled, false, "other"},
+		"only a former member":       {none, RankFormer, false, "other"},
+		"only a running member":      {none, RankEnrolled, true, ""},
+		"only another cluster":       {none, RankForeign, false, ""},
+		"two members":                {RankEnrolled, RankEnrolled, false, "own"},
+		"two former members":         {RankFormer, RankFormer, false, "own"},
+		"only the other is a member": {RankFormer, RankEnrolled, false, "other"},
+		"its own is foreign":         {RankForeign, RankFormer, false, "other"},
 	} {
 		folder := t.TempDir()
-		for text, rank := range map[string]member.Rank{"own": test.own, "other": test.other} {
+		for text, rank := range map[string]Rank{"own": test.own, "other": test.other} {
 			if rank == none {
 				continue
 			}
@@ -49,10 +47,10 @@ func TestChoiceOfADefaultDirectory(t *testing.T) {
 }
 
 // storedRank returns the rank that a test has written into a directory.
-func storedRank(dir string) member.Rank {
+func storedRank(dir string) Rank {
 	rank, err := os.ReadFile(filepath.Join(dir, "rank"))
 	if err != nil {
-		return member.Unknown
+		return RankUnknown
 	}
-	return member.Rank(rank[0])
+	return Rank(rank[0])
 }

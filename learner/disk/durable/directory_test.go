@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/files"
-	"github.com/jubatus/jubatus-go/learner/cluster/member"
 )
 
 // defaultOf returns the option for a default directory in the cluster with an id.
@@ -155,7 +154,7 @@ func TestDirectoryOfACluster(t *testing.T) {
 }
 
 // leaveRanked leaves a directory in a folder whose model is its name, and which was last written some hours ago.
-func leaveRanked(t *testing.T, folder, name string, rank member.Rank, hours time.Duration) {
+func leaveRanked(t *testing.T, folder, name string, rank Rank, hours time.Duration) {
 	t.Helper()
 	dir := filepath.Join(folder, name)
 	leaveModel(t, dir, name)
@@ -168,9 +167,9 @@ func leaveRanked(t *testing.T, folder, name string, rank member.Rank, hours time
 // New servers take over the directories of members before those of former members, and of each kind the latest first.
 func TestOrderOfDefaultDirectories(t *testing.T) {
 	folder := t.TempDir()
-	leaveRanked(t, folder, "early", member.Enrolled, 3)
-	leaveRanked(t, folder, "late", member.Enrolled, 2)
-	leaveRanked(t, folder, "former", member.Former, 1)
+	leaveRanked(t, folder, "early", RankEnrolled, 3)
+	leaveRanked(t, folder, "late", RankEnrolled, 2)
+	leaveRanked(t, folder, "former", RankFormer, 1)
 
 	for _, want := range []string{"late", "early", "former"} {
 		s := openServer(t, filepath.Join(folder, "heir of "+want), defaultOf("id"))
@@ -181,8 +180,8 @@ func TestOrderOfDefaultDirectories(t *testing.T) {
 // A server that swaps its directory for that of a member loses neither model.
 func TestSwapKeepsBothModels(t *testing.T) {
 	folder := t.TempDir()
-	leaveRanked(t, folder, "own", member.Unknown, 1)
-	leaveRanked(t, folder, "other", member.Enrolled, 1)
+	leaveRanked(t, folder, "own", RankUnknown, 1)
+	leaveRanked(t, folder, "other", RankEnrolled, 1)
 
 	s := openServer(t, filepath.Join(folder, "own"), defaultOf("id"))
 
@@ -262,8 +261,8 @@ func TestForeignDirectoryCannotMove(t *testing.T) {
 func TestFailedSwap(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		folder := t.TempDir()
-		leaveRanked(t, folder, "own", member.Former, 1)
-		leaveRanked(t, folder, "other", member.Enrolled, 1)
+		leaveRanked(t, folder, "own", RankFormer, 1)
+		leaveRanked(t, folder, "other", RankEnrolled, 1)
 		leaveModel(t, filepath.Join(folder, "own."+formatDirTime(time.Now())), "obstacle")
 
 		s := openServer(t, filepath.Join(folder, "own"), defaultOf("id"))

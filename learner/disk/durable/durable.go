@@ -14,7 +14,6 @@ import (
 	"github.com/jubatus/jubatus-go/coord/records/manifest"
 	"github.com/jubatus/jubatus-go/internal/statedir"
 	"github.com/jubatus/jubatus-go/internal/wait"
-	"github.com/jubatus/jubatus-go/learner/cluster/member"
 	"github.com/jubatus/jubatus-go/learner/disk/copies"
 	"github.com/jubatus/jubatus-go/learner/disk/journal"
 	"github.com/jubatus/jubatus-go/learner/disk/modelfile"
@@ -57,7 +56,7 @@ type Options struct {
 	ID string
 	// Rank, if it is not nil, rates how well an existing default directory suits this server. The server takes over the
 	// one with the best rank.
-	Rank func(dir string) member.Rank
+	Rank func(dir string) Rank
 	// Locked, if it is not nil, is called whenever a directory has been locked, before it is read.
 	Locked func() error
 	// Writes, if it is not nil, tracks the disk writes for which calls wait, so that a stalled disk can be detected.

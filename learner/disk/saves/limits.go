@@ -83,22 +83,14 @@ func cannotOpen(err error) error {
 	return &modelfile.Error{Text: "cannot open output file", Cause: err}
 }
 
-// CheckSpace returns an error if the disk has no room for a file of this size.
+
+// CheckSpace is files.CheckSpace with the errors of model files.
 func CheckSpace(dir string, size int64) error {
-	free, total, err := files.Space(dir)
-	if err != nil {
+	switch err := files.CheckSpace(dir, size); {
+	case errors.Is(err, files.ErrNoRoom):
+		return &modelfile.Error{Text: err.Error()}
+	case err != nil:
 		return cannotOpen(err)
-	}
-	if !fits(size, free, total) {
-		return &modelfile.Error{Text: fmt.Sprintf("not enough disk space in %s: %d MB are free, the model has %d MB, and %d MB must stay free",
-			dir, free>>20, size>>20, reserve(total)>>20)}
 	}
 	return nil
 }
-
-// fits reports whether there is room for a file on a disk. Some file systems have no
-// total size.
-func fits(size, free, total int64) bool { return total == 0 || free-size >= reserve(total) }
-
-// reserve returns how much of a disk a save leaves free.
-func reserve(total int64) int64 { return min(total/20, 1<<30) }

@@ -12,7 +12,6 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine/finite"
 	"github.com/jubatus/jubatus-go/learner/features/fv"
 	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
-	"github.com/jubatus/jubatus-go/learner/feedback/prequential"
 	"github.com/jubatus/jubatus-go/learner/feedback/waiting"
 	"github.com/jubatus/jubatus-go/learner/kernels/mt19937"
 	"github.com/jubatus/jubatus-go/learner/vectors"
@@ -25,7 +24,7 @@ type adaptive struct {
 	*vectors.Engine[*adaptiveModel]
 	assumeUnrewarded bool
 	choices          *choices
-	quality          *prequential.Rewards // nil if evaluation is off
+	quality          *evaluation.Rewards // nil if evaluation is off
 }
 
 func newAdaptive(cfg *config.Value, env engine.Env) (engine.Engine, error) {
@@ -51,7 +50,7 @@ func newAdaptive(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 	}
 	a := &adaptive{Engine: e, assumeUnrewarded: o.assumeUnrewarded, choices: newChoices(o, env)}
 	if evaluate {
-		a.quality = prequential.NewRewards(env)
+		a.quality = evaluation.NewRewards(env)
 	}
 	return a, nil
 }
@@ -121,10 +120,10 @@ func (a *adaptive) registerReward(c *engine.Call, s *scratch) error {
 		return errUnknownArm(name)
 	case a.assumeUnrewarded:
 		a.Model.players.learn(player, arm, sums{0, reward, reward * reward}, &s.workspace)
-		a.quality.Credit(prequential.Pull{Reward: reward})
+		a.quality.Credit(evaluation.Pull{Reward: reward})
 	default:
 		a.Model.players.learn(player, arm, sums{1, reward, reward * reward}, &s.workspace)
-		a.quality.Add(prequential.Pull{Reward: reward})
+		a.quality.Add(evaluation.Pull{Reward: reward})
 	}
 	c.Out = mpack.AppendBool(c.Out, true)
 	return nil

@@ -15,7 +15,6 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine/finite"
 	"github.com/jubatus/jubatus-go/learner/engine/shared"
 	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
-	"github.com/jubatus/jubatus-go/learner/feedback/prequential"
 	"github.com/jubatus/jubatus-go/learner/kernels/mt19937"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 	"github.com/jubatus/jubatus-go/rpc/outcome"
@@ -31,7 +30,7 @@ type Bandit struct {
 	history  history         // memory that choosing an arm reuses
 	name     []byte          // memory of tried
 	mixables []engine.Mixable
-	quality  *prequential.Rewards // nil if evaluation is off
+	quality  *evaluation.Rewards // nil if evaluation is off
 }
 
 // New builds a bandit from its configuration. Errors are those of package
@@ -56,7 +55,7 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 	b.players = players{shared.New(tallies(b.arms))}
 	b.mixables = []engine.Mixable{b.players}
 	if evaluate {
-		b.quality = prequential.NewRewards(env)
+		b.quality = evaluation.NewRewards(env)
 	}
 	return b, nil
 }
@@ -185,9 +184,9 @@ func (b *Bandit) reward(c *engine.Call, player, name []byte, reward float64) (kn
 	}
 	b.own(player).add(arm, place, gain)
 	if b.assumeUnrewarded {
-		b.quality.Credit(prequential.Pull{Reward: reward})
+		b.quality.Credit(evaluation.Pull{Reward: reward})
 	} else {
-		b.quality.Add(prequential.Pull{Reward: reward})
+		b.quality.Add(evaluation.Pull{Reward: reward})
 	}
 	return true, nil
 }

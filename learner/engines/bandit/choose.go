@@ -8,7 +8,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/engine/finite"
 	"github.com/jubatus/jubatus-go/learner/features/fv"
-	"github.com/jubatus/jubatus-go/learner/feedback/prequential"
+	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
 	"github.com/jubatus/jubatus-go/rpc/datum"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -49,15 +49,15 @@ type feedback struct {
 	presumed bool   // whether it has been learned with the reward 0
 
 	// These are only for the evaluation.
-	origin prequential.Origin
-	random prequential.Counterfactual
+	origin evaluation.Origin
+	random evaluation.Counterfactual
 }
 
 func readFeedback(r *mpack.Reader) (o feedback, err error) {
 	d := mpack.Decode(r)
 	d.ArrayOf(3)
 	o.arm, o.reward, o.context = d.Raw(), d.Float64(), mpack.Read(d, (*mpack.Reader).Object)
-	o.origin = prequential.Logged
+	o.origin = evaluation.Logged
 	d.Fail(finite.Check("the reward", o.reward))
 	return o, d.Err()
 }
@@ -201,9 +201,9 @@ func (a *adaptive) learn(c *engine.Call, o feedback, v *fv.Vector, s *scratch) b
 	c.Lock()
 	defer c.Unlock()
 	arm, place := a.Model.arms.find(o.arm)
-	evaluated := prequential.Pull{Reward: o.reward, Origin: o.origin, Random: o.random}
+	evaluated := evaluation.Pull{Reward: o.reward, Origin: o.origin, Random: o.random}
 	if c.Replaying() {
-		evaluated.Origin = prequential.Replayed
+		evaluated.Origin = evaluation.Replayed
 	}
 	switch {
 	case place < 0:

@@ -1,6 +1,8 @@
 package bandit
 
-import "github.com/jubatus/jubatus-go/learner/feedback/prequential"
+import (
+	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
+)
 
 // offer is the available arms for a context, by their places.
 type offer struct {
@@ -15,7 +17,7 @@ type offer struct {
 //
 // The model is optimistic about arms that it rarely tries. So their guess is the mean of the
 // explored rewards: those of earlier choices that were less probable than at random.
-func (o offer) counterfactual(chosen int, explored sums) (c prequential.Counterfactual) {
+func (o offer) counterfactual(chosen int, explored sums) (c evaluation.Counterfactual) {
 	arms := float64(len(o.estimates))
 	mean, deviation := o.all.spread()
 	exploredMean, exploredDeviation := explored.plus(1, sums{1, mean, mean * mean}).spread()
@@ -43,8 +45,8 @@ func explores(weight float64) bool { return weight > 2 }
 
 // counterfactuals keeps those of the choices that can still get a reward. They are only in memory.
 type counterfactuals struct {
-	byChoice map[uint64]prequential.Counterfactual // by sequence number
-	explored sums                                  // of about the latest thousand explored rewards
+	byChoice map[uint64]evaluation.Counterfactual // by sequence number
+	explored sums                                 // of about the latest thousand explored rewards
 }
 
 // maxCounterfactuals bounds their memory. Further choices are not compared with random ones.
@@ -52,7 +54,7 @@ const maxCounterfactuals = 100_000
 
 func (c *counterfactuals) add(choice uint64, o offer, chosen int) {
 	if c.byChoice == nil {
-		c.byChoice = map[uint64]prequential.Counterfactual{}
+		c.byChoice = map[uint64]evaluation.Counterfactual{}
 	}
 	if len(c.byChoice) < maxCounterfactuals {
 		c.byChoice[choice] = o.counterfactual(chosen, c.explored)

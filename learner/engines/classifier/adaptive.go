@@ -11,7 +11,6 @@ import (
 	"github.com/jubatus/jubatus-go/learner/features/fv"
 	"github.com/jubatus/jubatus-go/learner/features/unlearner"
 	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
-	"github.com/jubatus/jubatus-go/learner/feedback/prequential"
 	"github.com/jubatus/jubatus-go/learner/supervised/adaptive"
 	"github.com/jubatus/jubatus-go/learner/supervised/adaptive/neural"
 	"github.com/jubatus/jubatus-go/rpc/datum"
@@ -127,7 +126,7 @@ func (a *adaptiveMethod) evaluate(label []byte, d *datum.Datum, v *fv.Vector, m 
 			right = scores[i]
 		}
 	}
-	x := prequential.Answer{None: best == adaptive.NoLabel, Right: best == y && y != adaptive.NoLabel}
+	x := evaluation.Answer{None: best == adaptive.NoLabel, Right: best == y && y != adaptive.NoLabel}
 	x.Loss = evaluation.Loss(scores, top, right, y != adaptive.NoLabel)
 	if !x.None && !x.Right {
 		x.Label = a.table.Name(best)

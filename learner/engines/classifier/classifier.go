@@ -10,12 +10,10 @@ import (
 	"github.com/jubatus/jubatus-go/learner/features/fv"
 	"github.com/jubatus/jubatus-go/learner/feedback/calibration"
 	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
-	"github.com/jubatus/jubatus-go/learner/feedback/prequential"
 	"github.com/jubatus/jubatus-go/learner/feedback/waiting"
 	"github.com/jubatus/jubatus-go/learner/supervised/adaptive/neural"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked"
 	"github.com/jubatus/jubatus-go/learner/vectors"
-	"github.com/jubatus/jubatus-go/learner/vectors/lists"
 	"github.com/jubatus/jubatus-go/rpc/datum"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -25,7 +23,7 @@ type Classifier struct {
 	*vectors.Engine[method]
 	quality  *quality       // nil if evaluation is off
 	pending  *waiting.Store // answers without a label
-	oneByOne bool           // as in lists.Trainer
+	oneByOne bool           // as in vectors.Trainer
 }
 
 // method is a way to learn.
@@ -90,7 +88,7 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 	}
 	c := Classifier{Engine: e, pending: store, oneByOne: env.Predicted != nil}
 	if evaluate {
-		c.quality = &quality{Answers: prequential.NewAnswers(env), now: env.Now, model: e.Model}
+		c.quality = &quality{Answers: evaluation.NewAnswers(env), now: env.Now, model: e.Model}
 		c.quality.CountsFrom(e.Model.labels)
 		e.Model.evaluateWith(c.quality)
 	}
@@ -111,13 +109,13 @@ func (c Classifier) Handlers() map[string]engine.Handler {
 	predict := func(result predictionFunc) engine.Handler {
 		return vectors.Predict(c.pending, c.Converter.Convert, c.predict, result)
 	}
-	trainer := lists.Trainer[[]byte, scratch]{Read: (*mpack.Reader).Raw, Convert: convert, Learn: c.train,
+	trainer := vectors.Trainer[[]byte, scratch]{Read: (*mpack.Reader).Raw, Convert: convert, Learn: c.train,
 		Query: c.Converter.Convert, Preview: c.preview, OneByOne: c.oneByOne}
 	if c.quality != nil {
 		trainer.Evaluation = c.quality.Answers
 	}
 	handlers := map[string]engine.Handler{
-		"train":          lists.Train(trainer),
+		"train":          vectors.Train(trainer),
 		"classify":       vectors.Ask(c.Converter.Convert, c.Model.classify),
 		"predict":        predictHandler(predict, probability),
 		"label":          vectors.LearnLater(c.pending, (*mpack.Reader).Raw, convert, c.learnLater),

@@ -2,7 +2,7 @@ package classifier
 
 import (
 	"github.com/jubatus/jubatus-go/learner/engine/config"
-	"github.com/jubatus/jubatus-go/learner/feedback/prequential"
+	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
 	"github.com/jubatus/jubatus-go/learner/feedback/waiting"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -27,6 +27,6 @@ func judgeLabel(out, encoded, answer []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	x := new(scoreList).judge(prequential.ReadPrediction(answer).Answer, label, scoreScale{factor: 1})
+	x := new(scoreList).judge(evaluation.ReadPrediction(answer).Answer, label, scoreScale{factor: 1})
 	return mpack.AppendBool(out, x.Right), nil
 }

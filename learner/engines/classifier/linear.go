@@ -8,7 +8,6 @@ import (
 	"github.com/jubatus/jubatus-go/learner/features/fv"
 	"github.com/jubatus/jubatus-go/learner/features/unlearner"
 	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
-	"github.com/jubatus/jubatus-go/learner/feedback/prequential"
 	"github.com/jubatus/jubatus-go/learner/supervised/linear"
 	"github.com/jubatus/jubatus-go/rpc/datum"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -109,7 +108,7 @@ func (l *linearModel) train(label []byte, d *datum.Datum, v *fv.Vector, m *scrat
 // may be NoLabel, if right is set, otherwise r.
 func (l *linearModel) evaluate(label []byte, y, r linear.Label, right bool, d *datum.Datum, v *fv.Vector, m *scratch) {
 	s := &m.scores
-	x := prequential.Answer{Right: right}
+	x := evaluation.Answer{Right: right}
 	own, top := 0.0, 0.0
 	if y != linear.NoLabel {
 		own = s.Of(y)

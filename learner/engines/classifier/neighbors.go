@@ -9,7 +9,6 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine/shared"
 	"github.com/jubatus/jubatus-go/learner/features/fv"
 	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
-	"github.com/jubatus/jubatus-go/learner/feedback/prequential"
 	"github.com/jubatus/jubatus-go/learner/kernels/topk"
 	"github.com/jubatus/jubatus-go/learner/supervised/instances"
 	"github.com/jubatus/jubatus-go/rpc/datum"
@@ -27,7 +26,7 @@ type neighbors struct {
 	sensitivity  float64
 
 	quality *quality // nil if evaluation is off
-	budget  prequential.Budget
+	budget  evaluation.Budget
 }
 
 func newNeighbors(vectors *instances.Instances, limit int32, sensitivity float32) neighbors {
@@ -65,7 +64,7 @@ func (n *neighbors) evaluate(label []byte, d *datum.Datum, v *fv.Vector, s *scra
 		right = -1
 	}
 	best, loss := evaluation.Judge(s.sums, right)
-	x := prequential.Answer{None: best < 0, Right: best >= 0 && best == right, Loss: loss}
+	x := evaluation.Answer{None: best < 0, Right: best >= 0 && best == right, Loss: loss}
 	if best >= 0 {
 		x.Label = labels[best]
 	}

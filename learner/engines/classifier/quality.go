@@ -9,7 +9,6 @@ import (
 	"github.com/jubatus/jubatus-go/learner/features/columns"
 	"github.com/jubatus/jubatus-go/learner/features/fv"
 	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
-	"github.com/jubatus/jubatus-go/learner/feedback/prequential"
 	"github.com/jubatus/jubatus-go/rpc/datum"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 	"github.com/jubatus/jubatus-go/rpc/wire/optional"
@@ -17,24 +16,24 @@ import (
 
 // quality evaluates the answers of a method to the examples that it learns.
 type quality struct {
-	*prequential.Answers
+	*evaluation.Answers
 	now   func() time.Time
 	model method
 }
 
 // record records the answer to an example.
-func (q *quality) record(label []byte, x prequential.Answer, d *datum.Datum, v *fv.Vector, s *scratch) {
+func (q *quality) record(label []byte, x evaluation.Answer, d *datum.Datum, v *fv.Vector, s *scratch) {
 	if q.Add(label, x) {
 		q.keepMistake(label, x, d, v, s)
 	}
 }
 
-func (q *quality) keepMistake(label []byte, x prequential.Answer, d *datum.Datum, v *fv.Vector, s *scratch) {
+func (q *quality) keepMistake(label []byte, x evaluation.Answer, d *datum.Datum, v *fv.Vector, s *scratch) {
 	q.Explain(d, label, x.Label, evaluation.AppendFeatures(nil, q.model.blame(string(label), x.Label, v, s)))
 }
 
 // answers returns the evaluation, or nil if it is off.
-func (q *quality) answers() *prequential.Answers {
+func (q *quality) answers() *evaluation.Answers {
 	if q == nil {
 		return nil
 	}
@@ -42,7 +41,7 @@ func (q *quality) answers() *prequential.Answers {
 }
 
 // preview answers an example of a batch.
-func (c Classifier) preview(b *prequential.Batch, label []byte, d *datum.Datum, v *fv.Vector, s *scratch) {
+func (c Classifier) preview(b *evaluation.Batch, label []byte, d *datum.Datum, v *fv.Vector, s *scratch) {
 	s.encoded = c.Model.classify(s.encoded[:0], v, s)
 	if x := s.decoded.judge(s.encoded, label, c.scale()); c.quality.Hold(b, label, x) {
 		v.SortMerge()
@@ -59,7 +58,7 @@ func (c Classifier) scale() scoreScale {
 }
 
 // scaleOf is like scale for the scores of a prediction.
-func (c Classifier) scaleOf(p prequential.Prediction) scoreScale {
+func (c Classifier) scaleOf(p evaluation.Prediction) scoreScale {
 	scale := c.scale()
 	extra := mpack.NewReader(p.Extra)
 	if factor, err := extra.Float64(); err == nil {
@@ -68,7 +67,7 @@ func (c Classifier) scaleOf(p prequential.Prediction) scoreScale {
 	return scale
 }
 
-// predict appends a prequential.Prediction. It has no scores if no key of the vector's datum is known. Its extra
+// predict appends a evaluation.Prediction. It has no scores if no key of the vector's datum is known. Its extra
 // bytes are the factor of the scores.
 func (c Classifier) predict(out []byte, v *fv.Vector, s *scratch) []byte {
 	if v.Unknown() {
@@ -79,7 +78,7 @@ func (c Classifier) predict(out []byte, v *fv.Vector, s *scratch) []byte {
 	return mpack.AppendRaw(c.quality.answers().Guess().Append(out), mpack.AppendFloat64(nil, c.scale().factor))
 }
 
-// predictionFunc appends the result of predict, given a prequential.Prediction.
+// predictionFunc appends the result of predict, given a evaluation.Prediction.
 type predictionFunc = func(out []byte, id string, stored []byte) []byte
 
 // probabilityFunc returns the probability of the label with the best score. The model is locked.
@@ -98,7 +97,7 @@ func predictHandler(build func(predictionFunc) engine.Handler, probability proba
 
 // appendPrediction appends [id, best label, scores], followed by the label's probability if there is one.
 func (probability probabilityFunc) appendPrediction(out []byte, id string, stored []byte) []byte {
-	scores := prequential.ReadPrediction(stored).Answer
+	scores := evaluation.ReadPrediction(stored).Answer
 	var list scoreList
 	list.read(scores)
 	best, _ := evaluation.Judge(list.scores, -1)
@@ -132,7 +131,7 @@ func (a *adaptiveMethod) probability(scores []float64, best int) float64 {
 // learnLater handles the method label: it evaluates an earlier answer and learns
 // the right one.
 func (c Classifier) learnLater(out, label, stored []byte, d *datum.Datum, v *fv.Vector, s *scratch) ([]byte, error) {
-	earlier := prequential.ReadPrediction(stored)
+	earlier := evaluation.ReadPrediction(stored)
 	x := s.decoded.judge(earlier.Answer, label, c.scaleOf(earlier))
 	if c.quality != nil && c.quality.AddLate(label, x, earlier.Guess) {
 		c.quality.keepMistake(label, x, d, v, s)

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
-	"github.com/jubatus/jubatus-go/learner/feedback/prequential"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -28,12 +27,12 @@ func (l *scoreList) read(answer []byte) {
 }
 
 // judge reads an answer of classify, and compares it with the right label.
-func (l *scoreList) judge(answer, label []byte, scale scoreScale) prequential.Answer {
+func (l *scoreList) judge(answer, label []byte, scale scoreScale) evaluation.Answer {
 	l.read(answer)
 	scale.toLogOdds(l.scores)
 	right := slices.IndexFunc(l.labels, func(name []byte) bool { return bytes.Equal(name, label) })
 	best, loss := evaluation.Judge(l.scores, right)
-	x := prequential.Answer{None: best < 0, Right: best >= 0 && best == right, Loss: loss}
+	x := evaluation.Answer{None: best < 0, Right: best >= 0 && best == right, Loss: loss}
 	if !x.None && !x.Right {
 		x.Label = string(l.labels[best])
 	}

@@ -12,7 +12,6 @@ import (
 	"github.com/jubatus/jubatus-go/learner/features/unlearner"
 	"github.com/jubatus/jubatus-go/learner/feedback/calibration"
 	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
-	"github.com/jubatus/jubatus-go/learner/feedback/prequential"
 	"github.com/jubatus/jubatus-go/learner/feedback/waiting"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked/rows"
@@ -30,7 +29,7 @@ type stackedEngine struct {
 	maxLabels         int                    // of the unlearner
 	limit             labelLimit             // applies without an unlearner
 	probabilities     bool                   // whether scores are probabilities
-	quality           *prequential.Answers   // nil if evaluation is off
+	quality           *evaluation.Answers    // nil if evaluation is off
 	thresholds        calibration.Thresholds // stays as it is if evaluation is off
 	answer            calibration.Answer     // memory for remember
 	handlers          rows.Handlers[[]byte, stacked.Scratch]
@@ -70,7 +69,7 @@ func newStacked(cfg *config.Value, evaluate bool, store *waiting.Store, env engi
 	e.limit.count = e.model.Labels
 	e.limit.has = func(label []byte) bool { return e.model.Find(label) >= 0 }
 	if evaluate {
-		e.quality = prequential.NewAnswers(env)
+		e.quality = evaluation.NewAnswers(env)
 		e.quality.CountsFrom(e.counts.AppendAll)
 		e.quality.Thresholds = &e.thresholds
 		e.handlers.Evaluation = e.quality
@@ -159,7 +158,7 @@ func (e *stackedEngine) answerAndLearn(label []byte, row *rows.Row, s *stacked.S
 	if err := e.begin(label, row, s, true); err != nil {
 		return answer, err
 	}
-	if best := prequential.Best(s.Scores); best >= 0 {
+	if best := evaluation.Best(s.Scores); best >= 0 {
 		answer.Label = e.model.Label(best)
 	}
 	e.remember(label, row, s.Scores, e.model.Label)
@@ -168,7 +167,7 @@ func (e *stackedEngine) answerAndLearn(label []byte, row *rows.Row, s *stacked.S
 }
 
 // preview answers an example of a batch.
-func (e *stackedEngine) preview(b *prequential.Batch, label []byte, row *rows.Row, s *stacked.Scratch) {
+func (e *stackedEngine) preview(b *evaluation.Batch, label []byte, row *rows.Row, s *stacked.Scratch) {
 	if e.model.Ask(row, s) != nil {
 		return // train will refuse it, too
 	}
@@ -198,16 +197,16 @@ func (e *stackedEngine) learn(label []byte, row *rows.Row, s *stacked.Scratch) {
 }
 
 // judge compares the answer in a scratch with the right label.
-func (e *stackedEngine) judge(label []byte, s *stacked.Scratch) prequential.Answer {
+func (e *stackedEngine) judge(label []byte, s *stacked.Scratch) evaluation.Answer {
 	right := e.model.Find(label)
 	best, loss := evaluation.Judge(s.Scores, right)
 	if best < 0 {
-		return prequential.Answer{None: true, Loss: loss}
+		return evaluation.Answer{None: true, Loss: loss}
 	}
-	return prequential.Answer{Label: e.model.Label(best), Right: best == right, Loss: loss}
+	return evaluation.Answer{Label: e.model.Label(best), Right: best == right, Loss: loss}
 }
 
-func (e *stackedEngine) keepMistake(label []byte, x prequential.Answer, row *rows.Row) {
+func (e *stackedEngine) keepMistake(label []byte, x evaluation.Answer, row *rows.Row) {
 	reasons, _ := e.model.Explain(row, new(stacked.Scratch)) // the model has accepted the row
 	e.quality.Explain(row.Datum(), label, x.Label, evaluation.AppendFeatures(nil, reasons.Of(e.model.Find([]byte(x.Label)), e.model.Find(label))))
 }
@@ -231,7 +230,7 @@ func (e *stackedEngine) appendScores(out []byte, s *stacked.Scratch) []byte {
 	return out
 }
 
-// predict appends a prequential.Prediction. It has no scores if no key of the row is known.
+// predict appends a evaluation.Prediction. It has no scores if no key of the row is known.
 func (e *stackedEngine) predict(out []byte, row *rows.Row, s *stacked.Scratch) ([]byte, error) {
 	memo, err := e.model.Predict(row, s)
 	if err != nil {
@@ -254,7 +253,7 @@ func (e *stackedEngine) probability(scores []float64, best int) float64 {
 
 // learnLater handles the method label.
 func (e *stackedEngine) learnLater(out, label, stored []byte, row *rows.Row, s *stacked.Scratch) ([]byte, error) {
-	earlier := prequential.ReadPrediction(stored)
+	earlier := evaluation.ReadPrediction(stored)
 	row.Memo = earlier.Extra
 	var given scoreList
 	x := given.judge(earlier.Answer, label, scoreScale{probabilities: e.probabilities, factor: 1})

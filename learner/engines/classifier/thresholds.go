@@ -2,7 +2,7 @@ package classifier
 
 import (
 	"github.com/jubatus/jubatus-go/learner/feedback/calibration"
-	"github.com/jubatus/jubatus-go/learner/feedback/prequential"
+	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
 	"github.com/jubatus/jubatus-go/learner/kernels/layers"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked/rows"
@@ -25,7 +25,7 @@ func (e *stackedEngine) inSample(row *rows.Row, labels int) bool {
 }
 
 // note is like remember for an example of a batch, whose answers count when it has been learned (shared lock).
-func (e *stackedEngine) note(b *prequential.Batch, label []byte, row *rows.Row, s *stacked.Scratch) {
+func (e *stackedEngine) note(b *evaluation.Batch, label []byte, row *rows.Row, s *stacked.Scratch) {
 	if len(s.Scores) > 1 && !e.outgrown(row) {
 		var a calibration.Answer
 		a.Set(label, row.Weight, s.Scores, e.model.Label)
@@ -39,7 +39,7 @@ func (e *stackedEngine) outgrown(row *rows.Row) bool {
 
 func (e *stackedEngine) getThresholds(out, label []byte) ([]byte, error) {
 	if e.quality == nil {
-		return nil, prequential.ErrOff
+		return nil, evaluation.ErrOff
 	}
 	return e.thresholds.Table(string(label)).Append(out), nil
 }

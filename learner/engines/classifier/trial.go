@@ -1,8 +1,8 @@
 package classifier
 
 import (
+	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
 	"github.com/jubatus/jubatus-go/learner/feedback/excerpt"
-	"github.com/jubatus/jubatus-go/learner/feedback/prequential"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 	"github.com/jubatus/jubatus-go/rpc/wire/trial"
 )
@@ -19,7 +19,7 @@ func (c Classifier) Measure() (query string, m trial.Measure) {
 
 // Score judges an answer of classify or a waiting prediction. The model is locked for reading.
 func (c Classifier) Score(x trial.Example, answer []byte) trial.Score {
-	p := prequential.ReadPrediction(answer)
+	p := evaluation.ReadPrediction(answer)
 	return score(x, p, c.scaleOf(p), 1)
 }
 
@@ -28,10 +28,10 @@ func (*stackedEngine) Measure() (query string, m trial.Measure) { return "classi
 
 // Score is like that of Classifier.
 func (e *stackedEngine) Score(x trial.Example, answer []byte) trial.Score {
-	return score(x, prequential.ReadPrediction(answer), scoreScale{probabilities: e.probabilities, factor: 1}, e.handlers.Weight(x.Datum))
+	return score(x, evaluation.ReadPrediction(answer), scoreScale{probabilities: e.probabilities, factor: 1}, e.handlers.Weight(x.Datum))
 }
 
-func score(x trial.Example, p prequential.Prediction, scale scoreScale, weight float64) trial.Score {
+func score(x trial.Example, p evaluation.Prediction, scale scoreScale, weight float64) trial.Score {
 	head := mpack.NewReader(x.Head)
 	label := mpack.Decode(&head).Raw()
 	a := new(scoreList).judge(p.Answer, label, scale)

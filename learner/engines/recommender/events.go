@@ -4,7 +4,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/engines/recommender/timeline"
 	"github.com/jubatus/jubatus-go/learner/features/fv"
-	"github.com/jubatus/jubatus-go/learner/feedback/prequential"
+	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
 	"github.com/jubatus/jubatus-go/rpc/wire"
 )
 
@@ -90,10 +90,10 @@ func (u *users) eventOf(c *call) timeline.Event {
 // getEvaluation appends the evaluation, which is empty for the methods that recommend no items.
 func (r Recommender) getEvaluation(out []byte, c *call) ([]byte, error) {
 	if !r.hasItems() {
-		return new(prequential.Rankings).Append(out), nil
+		return new(evaluation.Rankings).Append(out), nil
 	}
 	if !r.Model.users.evaluates {
-		return nil, prequential.ErrOff
+		return nil, evaluation.ErrOff
 	}
 	return r.Model.users.quality.Respond(out, c.Call.Args), nil
 }

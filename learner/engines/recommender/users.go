@@ -7,7 +7,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine/config/itemsconfig"
 	"github.com/jubatus/jubatus-go/learner/engines/recommender/timeline"
 	"github.com/jubatus/jubatus-go/learner/features/fv"
-	"github.com/jubatus/jubatus-go/learner/feedback/prequential"
+	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
 	"github.com/jubatus/jubatus-go/learner/search/exact"
 	"github.com/jubatus/jubatus-go/learner/search/index/rowstore"
 	"github.com/jubatus/jubatus-go/learner/search/similar"
@@ -20,7 +20,7 @@ type users struct {
 	env       engine.Env
 	originals originals
 	timeline  *timeline.Timeline // nil in a model from before release 1.6.0
-	quality   *prequential.Rankings
+	quality   *evaluation.Rankings
 	evaluates bool // whether quality is reported; the timeline learns from its rehearsals in any case
 
 	// ahead has the users of whom this server knows more events than a MIX has brought. The next diff has their histories
@@ -49,7 +49,7 @@ func newUsers(x *similar.Index, options itemsconfig.Options, evaluates bool, env
 	u := &users{
 		Index: x.Rows.(*exact.Index), Options: options, env: env,
 		originals: x.Parts[len(x.Parts)-2].(originals),
-		quality:   prequential.NewRankings(env),
+		quality:   evaluation.NewRankings(env),
 		evaluates: evaluates,
 		ahead:     map[string]bool{},
 	}

@@ -10,7 +10,6 @@ import (
 	"github.com/jubatus/jubatus-go/learner/features/fv"
 	"github.com/jubatus/jubatus-go/learner/features/moments"
 	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
-	"github.com/jubatus/jubatus-go/learner/feedback/prequential"
 	"github.com/jubatus/jubatus-go/learner/supervised/adaptive"
 	"github.com/jubatus/jubatus-go/learner/supervised/adaptive/neural"
 	"github.com/jubatus/jubatus-go/learner/supervised/adaptive/reasons"
@@ -23,8 +22,8 @@ import (
 type adaptiveMethod struct {
 	table   *adaptive.Table // its only label is "+"
 	targets targets
-	network *neural.Network     // nil for none
-	quality *prequential.Values // nil if evaluation is off
+	network *neural.Network    // nil for none
+	quality *evaluation.Values // nil if evaluation is off
 }
 
 func readAdaptive(parameter *config.Value, e edition.Edition, nonlinear bool, env engine.Env) (method, error) {
@@ -87,7 +86,7 @@ const furthest = 5
 
 func (a *adaptiveMethod) train(target float64, d *datum.Datum, v *fv.Vector, s *scratch) error {
 	estimate, before := a.value(a.score(v, s, true)), a.scale()
-	if a.quality != nil && !s.evaluated && a.quality.Add(target, prequential.Estimate{Value: estimate}) {
+	if a.quality != nil && !s.evaluated && a.quality.Add(target, evaluation.Estimate{Value: estimate}) {
 		features, _ := a.explain(copied(v), &scratch{})
 		a.quality.Explain(d, target, estimate, evaluation.AppendFeatures(nil, features))
 	}
@@ -96,7 +95,7 @@ func (a *adaptiveMethod) train(target float64, d *datum.Datum, v *fv.Vector, s *
 	off := (target-t.Center)/t.Unit - s.adaptive.Of(y)
 	a.table.Approach(v, &s.adaptive, y, min(max(off, -furthest), furthest))
 	if a.handles(v) {
-		a.network.LearnValue(v.Inputs, &s.blend, target, neural.Scale{Center: before.Center, Unit: before.Unit}, neural.Scale{Center: t.Center, Unit: t.Unit})
+		a.network.LearnValue(v.Inputs, &s.blend, target, fv.Scale{Center: before.Center, Unit: before.Unit}, fv.Scale{Center: t.Center, Unit: t.Unit})
 	}
 	return nil
 }
@@ -115,7 +114,7 @@ func (a *adaptiveMethod) explain(v *fv.Vector, s *scratch) (features, _ []evalua
 	return blend.List(v), nil
 }
 
-func (a *adaptiveMethod) evaluateWith(q *prequential.Values) { a.quality = q }
+func (a *adaptiveMethod) evaluateWith(q *evaluation.Values) { a.quality = q }
 
 func (a *adaptiveMethod) trained() bool { return a.table.Find(label) != adaptive.NoLabel }
 

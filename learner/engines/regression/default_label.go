@@ -3,7 +3,7 @@ package regression
 import (
 	"github.com/jubatus/jubatus-go/learner/engine/config"
 	"github.com/jubatus/jubatus-go/learner/engine/finite"
-	"github.com/jubatus/jubatus-go/learner/feedback/prequential"
+	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
 	"github.com/jubatus/jubatus-go/learner/feedback/waiting"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -29,7 +29,7 @@ func judgeLabel(out, encoded, answer []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	x, err := readEstimate(prequential.ReadPrediction(answer))
+	x, err := readEstimate(evaluation.ReadPrediction(answer))
 	if x.None {
 		x.Value = 0
 	}

@@ -4,7 +4,6 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/features/fv"
 	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
-	"github.com/jubatus/jubatus-go/learner/feedback/prequential"
 	"github.com/jubatus/jubatus-go/learner/supervised/linear"
 	"github.com/jubatus/jubatus-go/rpc/datum"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -17,7 +16,7 @@ type linearModel struct {
 	settings settings
 	table    *linear.Linear
 	targets  spread
-	quality  *prequential.Values // nil if evaluation is off
+	quality  *evaluation.Values // nil if evaluation is off
 }
 
 var label = []byte("+")
@@ -49,14 +48,14 @@ func (l *linearModel) explain(v *fv.Vector, s *scratch) (features, _ []evaluatio
 	}), nil
 }
 
-func (l *linearModel) evaluateWith(q *prequential.Values) { l.quality = q }
+func (l *linearModel) evaluateWith(q *evaluation.Values) { l.quality = q }
 
 func (l *linearModel) trained() bool { return l.targets.n > 0 || l.table.Find(label) != linear.NoLabel }
 
 func (l *linearModel) train(target float64, d *datum.Datum, v *fv.Vector, s *scratch) error {
 	x := example{vector: v, table: l.table, scores: &s.scores}
 	estimate := l.estimate(v, s)
-	if l.quality != nil && !s.evaluated && l.quality.Add(target, prequential.Estimate{Value: estimate}) {
+	if l.quality != nil && !s.evaluated && l.quality.Add(target, evaluation.Estimate{Value: estimate}) {
 		features, _ := l.explain(copied(v), &scratch{})
 		l.quality.Explain(d, target, estimate, evaluation.AppendFeatures(nil, features))
 	}

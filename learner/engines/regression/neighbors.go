@@ -7,7 +7,6 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/features/fv"
 	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
-	"github.com/jubatus/jubatus-go/learner/feedback/prequential"
 	"github.com/jubatus/jubatus-go/learner/search/index/rowtable"
 	"github.com/jubatus/jubatus-go/learner/supervised/instances"
 	"github.com/jubatus/jubatus-go/rpc/datum"
@@ -23,9 +22,9 @@ type neighbors struct {
 	limit        int
 	byInverse    bool // weighted by the inverse of the distance
 
-	quality *prequential.Values // nil if evaluation is off
+	quality *evaluation.Values // nil if evaluation is off
 	now     func() time.Time
-	budget  prequential.Budget
+	budget  evaluation.Budget
 }
 
 func newNeighbors(vectors *instances.Instances, s vote, env engine.Env) *neighbors {
@@ -42,7 +41,7 @@ func newNeighbors(vectors *instances.Instances, s vote, env engine.Env) *neighbo
 	return n
 }
 
-func (n *neighbors) evaluateWith(q *prequential.Values) {
+func (n *neighbors) evaluateWith(q *evaluation.Values) {
 	n.quality = q
 	q.SetSlow()
 }
@@ -53,7 +52,7 @@ func (n *neighbors) train(target float64, d *datum.Datum, v *fv.Vector, s *scrat
 	if n.quality != nil && !s.evaluated {
 		n.budget.Run(n.now, func() {
 			estimate := n.estimate(v, s)
-			if n.quality.Add(target, prequential.Estimate{Value: estimate}) {
+			if n.quality.Add(target, evaluation.Estimate{Value: estimate}) {
 				_, neighbors := n.explain(v, s)
 				n.quality.Explain(d, target, estimate, evaluation.AppendFeatures(nil, neighbors))
 			}

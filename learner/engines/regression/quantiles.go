@@ -6,7 +6,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/engine/typed"
 	"github.com/jubatus/jubatus-go/learner/feedback/calibration"
-	"github.com/jubatus/jubatus-go/learner/feedback/prequential"
+	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked/rows"
 )
@@ -14,7 +14,7 @@ import (
 // This file derives quantiles from the estimates that the evaluation gets.
 
 // remember keeps the error of an estimate.
-func (e *stackedEngine) remember(target float64, x prequential.Estimate) {
+func (e *stackedEngine) remember(target float64, x evaluation.Estimate) {
 	if e.quality != nil && !x.None {
 		e.errors.Add(calibration.Pair{Estimate: x.Value, Target: target})
 	}
@@ -25,7 +25,7 @@ func (e *stackedEngine) outgrown(row *rows.Row) bool {
 }
 
 // withRange gives a sample of the estimates their ranges, for the evaluation (shared lock).
-func (e *stackedEngine) withRange(x prequential.Estimate) prequential.Estimate {
+func (e *stackedEngine) withRange(x evaluation.Estimate) evaluation.Estimate {
 	if e.quality != nil && !x.None {
 		x.Range = e.errors.SampledRange(x.Value, e.now)
 	}
@@ -34,7 +34,7 @@ func (e *stackedEngine) withRange(x prequential.Estimate) prequential.Estimate {
 
 func (e *stackedEngine) estimateQuantiles(call *engine.Call) error {
 	if e.quality == nil {
-		return prequential.ErrOff
+		return evaluation.ErrOff
 	}
 	levels, err := calibration.ReadLevels(call.Args)
 	if err != nil {

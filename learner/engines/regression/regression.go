@@ -13,12 +13,10 @@ import (
 	"github.com/jubatus/jubatus-go/learner/features/fv"
 	"github.com/jubatus/jubatus-go/learner/feedback/calibration"
 	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
-	"github.com/jubatus/jubatus-go/learner/feedback/prequential"
 	"github.com/jubatus/jubatus-go/learner/feedback/waiting"
 	"github.com/jubatus/jubatus-go/learner/supervised/adaptive/neural"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked"
 	"github.com/jubatus/jubatus-go/learner/vectors"
-	"github.com/jubatus/jubatus-go/learner/vectors/lists"
 	"github.com/jubatus/jubatus-go/rpc/datum"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -26,9 +24,9 @@ import (
 // Regression is the engine of the regression service.
 type Regression struct {
 	*vectors.Engine[method]
-	quality  *prequential.Values // nil if evaluation is off
-	pending  *waiting.Store      // predictions whose value is not known yet
-	oneByOne bool                // as in lists.Trainer
+	quality  *evaluation.Values // nil if evaluation is off
+	pending  *waiting.Store     // predictions whose value is not known yet
+	oneByOne bool               // as in vectors.Trainer
 }
 
 // method is a way to learn.
@@ -46,7 +44,7 @@ type method interface {
 	// of neighbors. It may sort the vector.
 	explain(v *fv.Vector, s *scratch) (features, neighbors []evaluation.Feature)
 	// evaluateWith sets where train records its predictions.
-	evaluateWith(q *prequential.Values)
+	evaluateWith(q *evaluation.Values)
 }
 
 // New builds a regression from its configuration. Errors are those of package
@@ -87,7 +85,7 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 	}
 	r := Regression{Engine: e, pending: store, oneByOne: env.Predicted != nil}
 	if evaluate {
-		r.quality = prequential.NewValues(env)
+		r.quality = evaluation.NewValues(env)
 		e.Model.evaluateWith(r.quality)
 	}
 	return r, nil
@@ -98,13 +96,13 @@ func (e Regression) Waiting() *waiting.Store { return e.pending }
 
 // Handlers implements engine.Engine.
 func (e Regression) Handlers() map[string]engine.Handler {
-	trainer := lists.Trainer[float64, scratch]{Read: readTarget, Convert: e.Converter.ConvertUpdate, Learn: e.train,
+	trainer := vectors.Trainer[float64, scratch]{Read: readTarget, Convert: e.Converter.ConvertUpdate, Learn: e.train,
 		Query: e.Converter.Convert, Preview: e.preview, OneByOne: e.oneByOne}
 	if e.quality != nil {
 		trainer.Evaluation = e.quality
 	}
 	return map[string]engine.Handler{
-		"train":              lists.Train(trainer),
+		"train":              vectors.Train(trainer),
 		"estimate":           vectors.Ask(e.Converter.Convert, e.appendEstimate),
 		"predict":            vectors.Predict(e.pending, e.Converter.Convert, e.predict, appendPrediction),
 		"label":              vectors.LearnLater(e.pending, readTarget, e.Converter.ConvertUpdate, e.learnLater),
@@ -136,8 +134,8 @@ func (e Regression) train(target float64, d *datum.Datum, v *fv.Vector, s *scrat
 }
 
 // preview answers an example of a batch.
-func (e Regression) preview(b *prequential.Batch, target float64, d *datum.Datum, v *fv.Vector, s *scratch) {
-	x := prequential.Estimate{Value: e.Model.estimate(v, s), None: !e.Model.trained()}
+func (e Regression) preview(b *evaluation.Batch, target float64, d *datum.Datum, v *fv.Vector, s *scratch) {
+	x := evaluation.Estimate{Value: e.Model.estimate(v, s), None: !e.Model.trained()}
 	if e.quality.Hold(b, target, x) {
 		e.keepMistake(target, x.Value, d, v)
 	}
@@ -148,7 +146,7 @@ func (e Regression) keepMistake(target, estimate float64, d *datum.Datum, v *fv.
 	e.quality.Explain(d, target, estimate, evaluation.AppendFeatures(nil, append(features, neighbors...)))
 }
 
-// predict appends a prequential.Prediction. Its estimate is NaN if the model is untrained, or knows no key
+// predict appends a evaluation.Prediction. Its estimate is NaN if the model is untrained, or knows no key
 // of the vector's datum.
 func (e Regression) predict(out []byte, v *fv.Vector, s *scratch) []byte {
 	estimate := math.NaN()
@@ -159,20 +157,20 @@ func (e Regression) predict(out []byte, v *fv.Vector, s *scratch) []byte {
 }
 
 func appendPrediction(out []byte, id string, stored []byte) []byte {
-	return append(mpack.AppendRaw(mpack.AppendArrayHeader(out, 2), id), prequential.ReadPrediction(stored).Answer...)
+	return append(mpack.AppendRaw(mpack.AppendArrayHeader(out, 2), id), evaluation.ReadPrediction(stored).Answer...)
 }
 
 // readEstimate returns the estimate of a prediction.
-func readEstimate(p prequential.Prediction) (prequential.Estimate, error) {
+func readEstimate(p evaluation.Prediction) (evaluation.Estimate, error) {
 	r := mpack.NewReader(p.Answer)
 	value, err := r.Float64()
-	return prequential.Estimate{Value: value, None: math.IsNaN(value), Range: p.Range}, err
+	return evaluation.Estimate{Value: value, None: math.IsNaN(value), Range: p.Range}, err
 }
 
 // learnLater handles the method label: it evaluates an earlier estimate and
 // learns the right value.
 func (e Regression) learnLater(out []byte, target float64, stored []byte, d *datum.Datum, v *fv.Vector, s *scratch) ([]byte, error) {
-	earlier := prequential.ReadPrediction(stored)
+	earlier := evaluation.ReadPrediction(stored)
 	x, err := readEstimate(earlier)
 	if err != nil {
 		return nil, err

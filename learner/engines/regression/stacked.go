@@ -12,7 +12,6 @@ import (
 	"github.com/jubatus/jubatus-go/learner/features/columns"
 	"github.com/jubatus/jubatus-go/learner/feedback/calibration"
 	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
-	"github.com/jubatus/jubatus-go/learner/feedback/prequential"
 	"github.com/jubatus/jubatus-go/learner/feedback/waiting"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked/rows"
@@ -25,8 +24,8 @@ type stackedEngine struct {
 	calibration.Model // [model]
 	model             *stacked.Model
 	mixables          []engine.Mixable
-	quality           *prequential.Values // nil if evaluation is off
-	errors            calibration.Errors  // stays as it is if evaluation is off
+	quality           *evaluation.Values // nil if evaluation is off
+	errors            calibration.Errors // stays as it is if evaluation is off
 	now               func() time.Time
 	handlers          rows.Handlers[float64, stacked.Scratch]
 	trainer           rows.Trainer[float64, stacked.Scratch]
@@ -42,7 +41,7 @@ func newStacked(cfg *config.Value, evaluate bool, store *waiting.Store, env engi
 	e.Parts, e.Record = (engine.Parts{e.model}), &e.errors
 	e.mixables = append(e.model.Mixables(), &e.errors)
 	if evaluate {
-		e.quality = prequential.NewValues(env)
+		e.quality = evaluation.NewValues(env)
 		e.handlers.Evaluation = e.quality
 	}
 	e.handlers.Declarations, e.handlers.Head, e.handlers.Pending = options.Declarations, readTarget, store
@@ -113,7 +112,7 @@ func (e *stackedEngine) answerAndLearn(target float64, row *rows.Row, s *stacked
 }
 
 // preview answers an example of a batch. If the model refuses it, train will, too.
-func (e *stackedEngine) preview(b *prequential.Batch, target float64, row *rows.Row, s *stacked.Scratch) {
+func (e *stackedEngine) preview(b *evaluation.Batch, target float64, row *rows.Row, s *stacked.Scratch) {
 	if e.model.Ask(row, s) != nil {
 		return
 	}
@@ -127,8 +126,8 @@ func (e *stackedEngine) preview(b *prequential.Batch, target float64, row *rows.
 }
 
 // answer returns the estimate in a scratch.
-func (e *stackedEngine) answer(s *stacked.Scratch) prequential.Estimate {
-	return prequential.Estimate{Value: s.Scores[0], None: e.model.Examples() == 0}
+func (e *stackedEngine) answer(s *stacked.Scratch) evaluation.Estimate {
+	return evaluation.Estimate{Value: s.Scores[0], None: e.model.Examples() == 0}
 }
 
 func (e *stackedEngine) keepMistake(target, estimate float64, row *rows.Row) {
@@ -143,7 +142,7 @@ func (e *stackedEngine) estimate(out []byte, row *rows.Row, s *stacked.Scratch) 
 	return mpack.AppendFloat64(out, s.Scores[0]), nil
 }
 
-// predict appends a prequential.Prediction. Its estimate is NaN if the model is untrained, or knows no key of the row.
+// predict appends a evaluation.Prediction. Its estimate is NaN if the model is untrained, or knows no key of the row.
 func (e *stackedEngine) predict(out []byte, row *rows.Row, s *stacked.Scratch) ([]byte, error) {
 	memo, err := e.model.Predict(row, s)
 	if err != nil {
@@ -151,7 +150,7 @@ func (e *stackedEngine) predict(out []byte, row *rows.Row, s *stacked.Scratch) (
 	}
 	x := e.answer(s)
 	if x.None || s.Unknown {
-		x = prequential.Estimate{Value: math.NaN(), None: true}
+		x = evaluation.Estimate{Value: math.NaN(), None: true}
 	}
 	out = e.quality.Guess().Append(mpack.AppendFloat64(out, x.Value))
 	out = mpack.AppendRaw(out, memo)
@@ -163,7 +162,7 @@ func (e *stackedEngine) predict(out []byte, row *rows.Row, s *stacked.Scratch) (
 
 // learnLater handles the method label.
 func (e *stackedEngine) learnLater(out []byte, target float64, stored []byte, row *rows.Row, s *stacked.Scratch) ([]byte, error) {
-	earlier := prequential.ReadPrediction(stored)
+	earlier := evaluation.ReadPrediction(stored)
 	row.Memo = earlier.Extra
 	x, err := readEstimate(earlier)
 	if err != nil {

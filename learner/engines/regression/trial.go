@@ -3,7 +3,7 @@ package regression
 import (
 	"math"
 
-	"github.com/jubatus/jubatus-go/learner/feedback/prequential"
+	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 	"github.com/jubatus/jubatus-go/rpc/wire/trial"
 )
@@ -31,7 +31,7 @@ func (e *stackedEngine) Score(x trial.Example, answer []byte) trial.Score {
 func score(x trial.Example, answer []byte, trained bool, weight float64) trial.Score {
 	head := mpack.NewReader(x.Head)
 	target := mpack.Decode(&head).Float64()
-	estimate, err := readEstimate(prequential.ReadPrediction(answer))
+	estimate, err := readEstimate(evaluation.ReadPrediction(answer))
 	if err != nil || estimate.None || !trained {
 		return trial.Score{None: true, Weight: weight}
 	}

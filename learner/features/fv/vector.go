@@ -7,7 +7,6 @@ import (
 
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/engine/finite"
-	"github.com/jubatus/jubatus-go/learner/supervised/adaptive/neural"
 )
 
 // Vector is a sparse feature vector: a list of keys and values in the order in
@@ -35,7 +34,7 @@ type Vector struct {
 	sorted []feature
 
 	// Inputs are the numbers and categories of the datum for a network, if Options.Inputs is set.
-	Inputs    []neural.Input
+	Inputs    []Input
 	inputKeys []byte
 
 	// Call is the call for which the vector is. Converters and searches end if it

@@ -16,7 +16,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/jubatus/jubatus-go/coord/records/versions"
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -40,7 +39,7 @@ type Settings struct {
 	// Risks returns the warnings of "jubatus cluster check", for all models. It may take seconds, and may be nil.
 	Risks func(context.Context) []activity.Risk
 	// Versions returns those of a model in ascending order, and when it was replaced. It may take seconds, and may be nil.
-	Versions func(context.Context, activity.Cluster) ([]versions.Version, versions.Lineage)
+	Versions func(context.Context, activity.Cluster) ([]activity.Version, []activity.Replacement)
 	// Conditions is like Problem for all models, given the selected one. It takes precedence, and may be nil.
 	Conditions func(context.Context, activity.Cluster) []activity.Condition
 }

@@ -22,6 +22,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord/etcd"
 	"github.com/jubatus/jubatus-go/coord/records/versions"
 	"github.com/jubatus/jubatus-go/coord/records/wanted"
+	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/shell"
 	"github.com/jubatus/jubatus-go/learner/backup"
 )
@@ -130,7 +131,7 @@ func (l *loading) prepare(clusters []backup.Cluster, named bool) error {
 	var fit []backup.Cluster
 	for _, c := range clusters {
 		managed := record.Has(c.Type, record.Cluster(c.Type, c.Name))
-		if _, isPair := record.Pair(c.Name); !named && !managed && isPair && strings.HasSuffix(c.Name, wanted.ChallengerSuffix) {
+		if _, isPair := record.Pair(c.Name); !named && !managed && isPair && strings.HasSuffix(c.Name, activity.ChallengerSuffix) {
 			fmt.Fprintf(l.out, "%s: left out, because the trial has ended\n", c)
 			continue
 		}

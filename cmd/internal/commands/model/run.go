@@ -102,7 +102,7 @@ func (r *run) find(name string) (recorded, error) {
 		return recorded{Model: m, name: name, cluster: cluster}, nil
 	}
 
-	if base, is := strings.CutSuffix(name, wanted.ChallengerSuffix); is {
+	if base, is := strings.CutSuffix(name, activity.ChallengerSuffix); is {
 		return recorded{}, noChallenger(base)
 	}
 	if typ, err := r.configuredAs(name); err != nil || typ == "" || record.Has(typ, name) {

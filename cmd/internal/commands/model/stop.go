@@ -12,6 +12,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/diagnosis"
 	"github.com/jubatus/jubatus-go/coord/records/versions"
 	"github.com/jubatus/jubatus-go/coord/records/wanted"
+	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/learner/backup"
 	"github.com/jubatus/jubatus-go/rpc/wire"
 )
@@ -21,7 +22,7 @@ import (
 // stopTrial deletes the challenger. If that has answered clients and no version has it, a file keeps it.
 func (r *run) stopTrial() error {
 	name := r.args[0]
-	m, err := r.find(name + wanted.ChallengerSuffix)
+	m, err := r.find(name + activity.ChallengerSuffix)
 	if err != nil {
 		return err
 	}
@@ -76,7 +77,7 @@ func (r *run) exportChallenger(typ, name, dir string) (path string, err error) {
 	}
 	f.Close()
 
-	challenger := backup.Cluster{Type: typ, Name: name + wanted.ChallengerSuffix}
+	challenger := backup.Cluster{Type: typ, Name: name + activity.ChallengerSuffix}
 	err = r.withServers(func(s *backup.Servers) error { return s.Export(r.ctx, challenger, f.Name(), io.Discard) })
 	if err != nil {
 		return "", errors.Join(err, os.Remove(f.Name()))

@@ -11,7 +11,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/cmd/internal/cli/display"
 	"github.com/jubatus/jubatus-go/cmd/internal/training/estimator"
-	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
+	"github.com/jubatus/jubatus-go/learner/feedback/calibration"
 )
 
 func quantilesFlag() cli.Flag {
@@ -33,7 +33,7 @@ func parseLevels(text string) (levels []float64, err error) {
 		}
 		levels = append(levels, level)
 	}
-	if err := evaluation.CheckLevels(levels); err != nil {
+	if err := calibration.CheckLevels(levels); err != nil {
 		return nil, fmt.Errorf("--quantiles: %w", err)
 	}
 	return levels, nil

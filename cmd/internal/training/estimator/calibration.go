@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/training/examples"
-	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
+	"github.com/jubatus/jubatus-go/learner/feedback/calibration"
 	"github.com/jubatus/jubatus-go/rpc/client"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -12,10 +12,10 @@ import (
 // This file asks for the thresholds of a classifier and the quantiles of a regression.
 
 // Thresholds returns those of a label.
-func (m *Model) Thresholds(ctx context.Context, label string) (table evaluation.Thresholds, err error) {
+func (m *Model) Thresholds(ctx context.Context, label string) (table calibration.Table, err error) {
 	all, err := m.Classifier(m.name).GetThresholds(ctx, label)
 	for _, x := range all {
-		table = append(table, evaluation.Threshold(x))
+		table = append(table, calibration.Threshold(x))
 	}
 	return table, err
 }

@@ -8,7 +8,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/cmd/internal/cli/display"
 	"github.com/jubatus/jubatus-go/learner/engine/typed"
-	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
+	"github.com/jubatus/jubatus-go/learner/feedback/calibration"
 )
 
 // This file reports the thresholds of a rare label, and the ranges of a regression.
@@ -33,13 +33,13 @@ func (s *Score) RareLabel() (label string, ok bool) {
 
 // Rare says how well the probabilities find a rare label.
 type Rare struct {
-	Label            string                `json:"label"`
-	AveragePrecision float64               `json:"average_precision"`
-	Thresholds       evaluation.Thresholds `json:"thresholds"`
+	Label            string            `json:"label"`
+	AveragePrecision float64           `json:"average_precision"`
+	Thresholds       calibration.Table `json:"thresholds"`
 }
 
 // NewRare returns nil if the label has no thresholds.
-func NewRare(label string, table evaluation.Thresholds) *Rare {
+func NewRare(label string, table calibration.Table) *Rare {
 	if len(table) == 0 {
 		return nil
 	}

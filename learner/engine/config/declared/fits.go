@@ -7,8 +7,8 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine/config"
 )
 
-// Parse is like Read for the text of a declaration. The column has no key.
-func Parse(text []byte) (Column, error) {
+// parse is like Read for the text of a declaration. The column has no key.
+func parse(text []byte) (Column, error) {
 	v, err := config.Parse(text)
 	if err != nil {
 		return Column{}, err
@@ -16,8 +16,13 @@ func Parse(text []byte) (Column, error) {
 	return Read("", v)
 }
 
-// Fits reports whether a string is a value of the column's kind, and is not missing.
-func (c Column) Fits(text string) bool {
+// Fits reports whether a text is a value of the column with the given JSON declaration, and is not missing.
+func Fits(declaration []byte, text string) (bool, error) {
+	c, err := parse(declaration)
+	return err == nil && c.fits(text), err
+}
+
+func (c Column) fits(text string) bool {
 	text = strings.TrimSpace(text)
 	if c.IsMissing(text) {
 		return false

@@ -11,12 +11,12 @@ func TestFits(t *testing.T) {
 		`{"kind": "time", "notation": "dmy"}`: {"2017-12-01": true, "01.12.2017": true, "12/31/2017": false},
 		`{"kind": "category"}`:                {"38,25": true, "null": false},
 	} {
-		column, err := Parse([]byte(declaration))
+		column, err := parse([]byte(declaration))
 		if err != nil {
 			t.Fatal(err)
 		}
 		for text, want := range values {
-			if got := column.Fits(text); got != want {
+			if got := column.fits(text); got != want {
 				t.Errorf("%s, %q: got %v", declaration, text, got)
 			}
 		}

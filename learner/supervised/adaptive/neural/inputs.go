@@ -3,45 +3,12 @@ package neural
 import (
 	"math"
 
-	"github.com/jubatus/jubatus-go/learner/kernels/layers"
+	"github.com/jubatus/jubatus-go/learner/features/fv"
 )
 
-// Input is the value of a column that is a number or a category.
-type Input struct {
-	Key  []byte // of the column
-	Hash uint64 // of the key, and for a category also of its value
-
-	IsNumber bool
-	Number   float64
-	Scale    Scale // of the column's numbers
-}
-
-// Scale standardizes numbers.
-type Scale struct{ Center, Unit float64 }
-
-// score returns a number in units from the center, or 0 if there is no unit yet.
-func (s Scale) score(x float64) float64 {
-	if !(s.Unit > 0) {
-		return 0
-	}
-	return (x - s.Center) / s.Unit
-}
-
-// Hash continues a hash with some bytes. It is part of the format of models.
-func Hash(h uint64, b []byte) uint64 {
-	const prime = 1099511628211 // of FNV
-	for _, c := range b {
-		h = (h ^ uint64(c)) * prime
-	}
-	return layers.Scramble(h + uint64(len(b)))
-}
-
-// MaxInputs is the largest number of inputs of a datum that the network handles.
-const MaxInputs = 512
-
 // suits reports whether the network can add anything to a linear model of some inputs.
-func suits(inputs []Input) bool {
-	return len(inputs) <= MaxInputs && (len(inputs) > 1 || len(inputs) == 1 && inputs[0].IsNumber)
+func suits(inputs []fv.Input) bool {
+	return len(inputs) <= fv.MaxInputs && (len(inputs) > 1 || len(inputs) == 1 && inputs[0].IsNumber)
 }
 
 const (
@@ -86,13 +53,13 @@ func (s *signals) addNumber(hash uint64, z float64) {
 }
 
 // set sets the signals of a datum, without the inputs of the column with a key.
-func (s *signals) set(inputs []Input, without []byte) {
+func (s *signals) set(inputs []fv.Input, without []byte) {
 	s.begin(len(inputs))
 	for i := range inputs {
 		switch in := &inputs[i]; {
 		case without != nil && string(in.Key) == string(without):
 		case in.IsNumber:
-			s.addNumber(in.Hash, in.Scale.score(in.Number))
+			s.addNumber(in.Hash, in.Scale.Score(in.Number))
 		default:
 			s.addCategory(in.Hash)
 		}

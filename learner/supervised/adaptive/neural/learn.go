@@ -4,11 +4,12 @@ import (
 	"math"
 	"slices"
 
+	"github.com/jubatus/jubatus-go/learner/features/fv"
 	"github.com/jubatus/jubatus-go/learner/kernels/layers"
 )
 
 // LearnLabel learns that a datum has a label. a is its answer from Blend.
-func (n *Network) LearnLabel(inputs []Input, a *Answer, label string) {
+func (n *Network) LearnLabel(inputs []fv.Input, a *Answer, label string) {
 	right, known := slices.BinarySearch(a.Labels, label)
 	n.learn(n.ring.convert(inputs, label, 0), a, func(i int) float64 {
 		if known && i == right {
@@ -20,9 +21,9 @@ func (n *Network) LearnLabel(inputs []Input, a *Answer, label string) {
 
 // LearnValue learns the value of a datum. a is its answer from Blend, which was in the scale before.
 // after is that of all values with this one.
-func (n *Network) LearnValue(inputs []Input, a *Answer, value float64, before, after Scale) {
+func (n *Network) LearnValue(inputs []fv.Input, a *Answer, value float64, before, after fv.Scale) {
 	n.target = after
-	n.learn(n.ring.convert(inputs, "", value), a, func(int) float64 { return before.score(value) })
+	n.learn(n.ring.convert(inputs, "", value), a, func(int) float64 { return before.Score(value) })
 }
 
 // learn learns an example. truth returns the right one of the answer's values.
@@ -102,7 +103,7 @@ func (n *Network) step(p *pass, x *example) {
 	if right := n.output(x.label); n.classifies {
 		p.classify(&n.weights, right)
 	} else {
-		p.approach(&n.weights, n.target.score(x.target))
+		p.approach(&n.weights, n.target.Score(x.target))
 	}
 }
 

@@ -10,6 +10,8 @@ import (
 	"math"
 	"slices"
 	"strconv"
+
+	"github.com/jubatus/jubatus-go/learner/features/fv"
 )
 
 // MaxLabels is the number of labels above which a classifier does not use its network.
@@ -35,8 +37,8 @@ type model struct {
 // local is what stays on a server.
 type local struct {
 	ring    ring
-	target  Scale  // the latest one of a regression
-	trained uint64 // the rows of the ring, counted as by ring.added, that the weights have learned
+	target  fv.Scale // the latest one of a regression
+	trained uint64   // the rows of the ring, counted as by ring.added, that the weights have learned
 	watch   watch
 	exchange
 }
@@ -59,7 +61,7 @@ type Answer struct {
 }
 
 // Handles reports whether the network learns a datum with some inputs, in a model with a number of labels.
-func Handles(inputs []Input, labels int) bool { return suits(inputs) && labels <= MaxLabels }
+func Handles(inputs []fv.Input, labels int) bool { return suits(inputs) && labels <= MaxLabels }
 
 // Trusted reports whether the network has any share in answers.
 func (n *Network) Trusted() bool { return n.share() > 0 }
@@ -73,7 +75,7 @@ func (n *Network) share() float64 {
 }
 
 // Blend moves the values of an answer towards those of the network. The network must handle the inputs.
-func (n *Network) Blend(inputs []Input, a *Answer) {
+func (n *Network) Blend(inputs []fv.Input, a *Answer) {
 	a.Share, a.consulted = 0, false
 	a.pass.set(inputs, nil)
 	if a.slow, a.consulted = n.consult(a, averaged, a.slow); !a.consulted {
@@ -122,7 +124,7 @@ type Effect struct {
 }
 
 // Effects returns how the network's answer changes without each column. a is the answer from Blend.
-func (n *Network) Effects(inputs []Input, a *Answer) (effects []Effect) {
+func (n *Network) Effects(inputs []fv.Input, a *Answer) (effects []Effect) {
 	if !a.consulted {
 		return nil
 	}

@@ -7,21 +7,22 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/features/fv"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-func number(key string, x float64) Input {
-	return Input{Key: []byte(key), Hash: Hash(0, []byte(key)), IsNumber: true, Number: x, Scale: Scale{0, 1}}
+func number(key string, x float64) fv.Input {
+	return fv.Input{Key: []byte(key), Hash: fv.InputHash(0, []byte(key)), IsNumber: true, Number: x, Scale: fv.Scale{0, 1}}
 }
 
 // quadrant returns a point and whether its coordinates have the same sign, which no linear model can learn.
-func quadrant(r *rand.Rand) ([]Input, string) {
+func quadrant(r *rand.Rand) ([]fv.Input, string) {
 	x, y := r.NormFloat64(), r.NormFloat64()
-	return []Input{number("x", x), number("y", y)}, fmt.Sprint(x*y > 0)
+	return []fv.Input{number("x", x), number("y", y)}, fmt.Sprint(x*y > 0)
 }
 
 // ask returns the answer beside a linear model that knows nothing.
-func ask(n *Network, inputs []Input) *Answer {
+func ask(n *Network, inputs []fv.Input) *Answer {
 	a := &Answer{Labels: []string{"false", "true"}, Values: []float64{0.5, 0.5}}
 	n.Blend(inputs, a)
 	return a
@@ -66,7 +67,7 @@ func restore(model, state []byte, shared bool) (*Network, error) {
 func TestCheckpointContinuesAlike(t *testing.T) {
 	n := New(true, true)
 	teach(n, rand.New(rand.NewPCG(1, 1)), 700)
-	n.LearnLabel([]Input{number("x", 1), {Hash: 7}}, &Answer{}, "deleted")
+	n.LearnLabel([]fv.Input{number("x", 1), {Hash: 7}}, &Answer{}, "deleted")
 	n.Delete("deleted")
 	copied, err := restore(n.Pack(nil), engine.AppendState(nil, stateful{n: n}), true)
 	if err != nil {
@@ -109,16 +110,16 @@ func TestFurtherPassesAreIgnored(t *testing.T) {
 	n, r := New(true, false), rand.New(rand.NewPCG(1, 1))
 	for range 500 {
 		a, b := r.Uint64N(2), r.Uint64N(2)
-		inputs := []Input{{Hash: 1 + a}, {Hash: 3 + b}}
+		inputs := []fv.Input{{Hash: 1 + a}, {Hash: 3 + b}}
 		n.LearnLabel(inputs, ask(n, inputs), fmt.Sprint(a == b))
 	}
-	if p := ask(n, []Input{{Hash: 1}, {Hash: 3}}).Values[1]; n.rows != 500 || p < 0.9 {
+	if p := ask(n, []fv.Input{{Hash: 1}, {Hash: 3}}).Values[1]; n.rows != 500 || p < 0.9 {
 		t.Errorf("%v of 500 rows were learned, and the probability is %.2f", n.rows, p)
 	}
 }
 
 func TestRingIsBounded(t *testing.T) {
-	for _, columns := range []int{1, MaxInputs} {
+	for _, columns := range []int{1, fv.MaxInputs} {
 		var r ring
 		for i := range 2 * maxValues / max(columns, maxValues/maxRows) {
 			r.add(example{values: make([]value, columns), print: uint64(i)})
@@ -198,9 +199,9 @@ func TestNetworksThatGrewApartAreNotAveraged(t *testing.T) {
 	nodes, r := []*Network{New(true, true), New(true, true)}, rand.New(rand.NewPCG(1, 1))
 	teach(nodes[0], r, 600)
 	teach(nodes[1], r, 900)
-	want := ask(nodes[1], []Input{number("x", 1), number("y", 0.1)}).Values[0]
+	want := ask(nodes[1], []fv.Input{number("x", 1), number("y", 0.1)}).Values[0]
 	mix(t, nodes, 2, func() {})
-	if got := ask(nodes[0], []Input{number("x", 1), number("y", 0.1)}).Values[0]; got != want {
+	if got := ask(nodes[0], []fv.Input{number("x", 1), number("y", 0.1)}).Values[0]; got != want {
 		t.Errorf("the answer is %v, and was %v on the busier node", got, want)
 	}
 }
@@ -216,7 +217,7 @@ func FuzzRestore(f *testing.F) {
 			return
 		}
 		teach(n, rand.New(rand.NewPCG(1, 1)), 3)
-		if p := ask(n, []Input{number("x", 1)}).Values[0]; !(-1e-9 <= p && p <= 1+1e-9) {
+		if p := ask(n, []fv.Input{number("x", 1)}).Values[0]; !(-1e-9 <= p && p <= 1+1e-9) {
 			t.Errorf("the probability is %v", p)
 		}
 	})

@@ -6,6 +6,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/engine/finite"
+	"github.com/jubatus/jubatus-go/learner/features/fv"
 	"github.com/jubatus/jubatus-go/learner/kernels/layers"
 )
 
@@ -47,11 +48,11 @@ const category = -1
 
 type column struct {
 	hash  uint64
-	scale Scale
+	scale fv.Scale
 }
 
 // convert returns the example for some inputs, and records the scales of their columns.
-func (r *ring) convert(inputs []Input, label string, target float64) example {
+func (r *ring) convert(inputs []fv.Input, label string, target float64) example {
 	x := example{values: make([]value, len(inputs)), label: label, target: target}
 	for i := range inputs {
 		in := &inputs[i]
@@ -82,7 +83,7 @@ func (r *ring) column(hash uint64) int32 {
 }
 
 func (x *example) fingerprint() uint64 {
-	h := Hash(math.Float64bits(x.target), []byte(x.label))
+	h := fv.InputHash(math.Float64bits(x.target), []byte(x.label))
 	for _, v := range x.values {
 		h = layers.Scramble(h^v.bits) + uint64(v.column)
 	}
@@ -147,7 +148,7 @@ func (r *ring) signals(s *signals, x *example) {
 			s.addCategory(v.bits)
 		} else {
 			c := &r.columns[v.column]
-			s.addNumber(c.hash, c.scale.score(math.Float64frombits(v.bits)))
+			s.addNumber(c.hash, c.scale.Score(math.Float64frombits(v.bits)))
 		}
 	}
 }
@@ -188,7 +189,7 @@ func (r *ring) passExample(s *engine.State, x example) example {
 	label := []byte(x.label)
 	s.Bytes(&label)
 	s.Float64(&x.target)
-	n := s.Len(len(x.values), MaxInputs)
+	n := s.Len(len(x.values), fv.MaxInputs)
 	if !s.Reading() {
 		for _, v := range x.values {
 			s.Len(int(v.column+1), len(r.columns))

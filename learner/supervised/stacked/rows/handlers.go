@@ -7,7 +7,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/cell"
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/feedback/prequential"
+	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
 	"github.com/jubatus/jubatus-go/learner/feedback/waiting"
 	"github.com/jubatus/jubatus-go/rpc/datum"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -29,8 +29,8 @@ type Handlers[H, S any] struct {
 	Declarations *Source
 	Head         func(r *mpack.Reader) (H, error)
 	Pending      *waiting.Store
-	Evaluation   prequential.Evaluation[H] // nil if it is off
-	Limit        uint64                    // of rows that are learned
+	Evaluation   evaluation.Evaluation[H] // nil if it is off
+	Limit        uint64                   // of rows that are learned
 
 	pool sync.Pool // of *batch[H, S]
 }
@@ -39,7 +39,7 @@ type Handlers[H, S any] struct {
 type batch[H, S any] struct {
 	*Reader
 	block[H]
-	answers  prequential.Batch
+	answers  evaluation.Batch
 	heads    [chunk]H
 	rows     [chunk]Row
 	spare    Row  // for examples that are only checked
@@ -78,7 +78,7 @@ func (h *Handlers[H, S]) limit(call *engine.Call) uint64 {
 }
 
 // learned passes an example that the model has learned to the evaluation. held may be nil.
-func (h *Handlers[H, S]) learned(call *engine.Call, held *prequential.Batch, head H) {
+func (h *Handlers[H, S]) learned(call *engine.Call, held *evaluation.Batch, head H) {
 	if h.Evaluation != nil && !call.Replaying() {
 		h.Evaluation.Learned(held, head)
 	}

@@ -5,7 +5,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/engine/typed"
-	"github.com/jubatus/jubatus-go/learner/feedback/prequential"
+	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 	"github.com/jubatus/jubatus-go/rpc/wire/optional"
 )
@@ -17,7 +17,7 @@ type Trainer[H, S any] struct {
 	// AnswerAndLearn learns an example of a typed batch, and returns the answer from before that (exclusive lock).
 	AnswerAndLearn func(head H, row *Row, s *S) (typed.Value, error)
 	// Preview answers an example for the evaluation of its batch (shared lock).
-	Preview func(b *prequential.Batch, head H, row *Row, s *S)
+	Preview func(b *evaluation.Batch, head H, row *Row, s *S)
 	// Note receives the notes of a batch after its examples are learned, also in a replay (exclusive lock).
 	Note func(notes []byte)
 	// Check returns the error with which Learn would refuse a row now (shared lock). It may change the row.
@@ -81,8 +81,8 @@ type training[H, S any] struct {
 	ordered bool           // whether a row so far has an id with a history, for which the order matters
 	vectors map[uint64]int // the length of the vectors so far, by the hash of their key
 
-	held *prequential.Batch // the answers to the block; nil if they are not given in advance
-	last example            // the block's last weighty example as it was sent, if answers are held
+	held *evaluation.Batch // the answers to the block; nil if they are not given in advance
+	last example           // the block's last weighty example as it was sent, if answers are held
 }
 
 // learnBlock learns the examples of the block, and locks the model for each chunk.
@@ -145,7 +145,7 @@ func (c *training[H, S]) batchSize() (uint64, error) {
 func (c *training[H, S]) learnChunk(rows []*Row, final bool) error {
 	limit := c.handlers.limit(c.call)
 	size, _ := c.call.Number(c.batchSize) // records of release 1.4.0 lack it
-	batched := prequential.Batched(c.call, c.held)
+	batched := evaluation.Batched(c.call, c.held)
 	var notes []byte
 	if batched && final {
 		// A replay cannot repeat the answers of a batch. Its record has none if it is from release 1.9.0, or precedes the block's end.
