@@ -6,7 +6,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord/records/manifest"
 	"github.com/jubatus/jubatus-go/internal/version"
-	"github.com/jubatus/jubatus-go/learner/feedback/waiting"
+	"github.com/jubatus/jubatus-go/learner/engine/waiting"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 

@@ -1,7 +1,7 @@
 package mirroring
 
 import (
-	"github.com/jubatus/jubatus-go/learner/feedback/waiting"
+	"github.com/jubatus/jubatus-go/learner/engine/waiting"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/learner/cluster/member"
-	"github.com/jubatus/jubatus-go/learner/feedback/waiting"
+	"github.com/jubatus/jubatus-go/learner/engine/waiting"
 	"github.com/jubatus/jubatus-go/learner/replica/lifecycle"
 )
 

@@ -10,7 +10,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/features/fv"
 	"github.com/jubatus/jubatus-go/learner/feedback/calibration"
 	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
-	"github.com/jubatus/jubatus-go/learner/feedback/waiting"
+	"github.com/jubatus/jubatus-go/learner/engine/waiting"
 	"github.com/jubatus/jubatus-go/learner/supervised/adaptive/neural"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked"
 	"github.com/jubatus/jubatus-go/learner/vectors"

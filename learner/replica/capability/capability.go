@@ -4,7 +4,7 @@ package capability
 import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/engine/bounded"
-	"github.com/jubatus/jubatus-go/learner/feedback/waiting"
+	"github.com/jubatus/jubatus-go/learner/engine/waiting"
 	"github.com/jubatus/jubatus-go/rpc/wire/trial"
 )
 
