@@ -12,21 +12,17 @@ import (
 	"github.com/jubatus/jubatus-go/learner/cluster/handover"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/engine/config"
-	"github.com/jubatus/jubatus-go/learner/engine/owning"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 	"github.com/jubatus/jubatus-go/rpc/outcome"
 )
 
-var (
-	_ engine.Peers      = (*cluster)(nil)
-	_ owning.Replicated = (*cluster)(nil)
-)
+var _ engine.Peers = (*cluster)(nil)
 
 // NextID implements engine.Peers.
-func (c *cluster) NextID(ctx context.Context, mark uint64) (uint64, error) {
+func (c *cluster) NextID(ctx context.Context, least uint64) (uint64, error) {
 	rpc.GiveWay(ctx)
-	return c.ids.Next(ctx, mark)
+	return c.ids.Next(ctx, least)
 }
 
 // Owners implements engine.Peers.
@@ -58,24 +54,27 @@ func (c *cluster) lookUpOwners(ctx context.Context, key []byte, n int) ([]engine
 // uses it to name this server's points, and the graph to say whose records it sends.
 func (c *cluster) ServerID() string { return c.member.Server().ID }
 
-// Recorded implements owning.Ring. It reports whether the cluster's manifest contains the hash ring.
+// Recorded implements engine.Ring. It reports whether the cluster's manifest contains the hash ring.
 func (c *cluster) Recorded() bool { return c.handover.Placement() != nil }
 
-// Releasing implements owning.Ring. ctx belongs to a pass in which this server compares its data with those of other
+// Releasing implements engine.Ring. ctx belongs to a pass in which this server compares its data with those of other
 // servers. Releasing reports whether that pass may delete this server's data for keys that it does not own.
 func (c *cluster) Releasing(ctx context.Context) bool { return handover.Releasing(ctx) }
 
-// Copies implements owning.Replicated.
+// Strays implements engine.Ring. Only models that are combined have any.
+func (c *cluster) Strays() bool { return false }
+
+// Copies implements engine.Ring.
 func (c *cluster) Copies() int { return c.member.Placement().Ring.Copies }
 
-// Share implements owning.Replicated.
-func (c *cluster) Share() owning.Share {
+// Share implements engine.Ring.
+func (c *cluster) Share() engine.Share {
 	p, self := c.member.Placement(), c.ServerID()
 	// After an error, no server seems active. The share is then that of the first owners.
 	actives, _ := c.view.Nodes(canceledContext, coord.ActivesPath(c.Type, c.Name))
 	isActive := func(id string) bool { return slices.Contains(actives, p.Identity(id)) }
 
-	return owning.Share{Name: fmt.Sprint(p.Stamp, p.Revision, actives), Has: func(key []byte) bool {
+	return engine.Share{Name: fmt.Sprint(p.Stamp, p.Revision, actives), Has: func(key []byte) bool {
 		owners := p.Successors(nil, key, p.Ring.Copies)
 		return len(owners) > 0 && owners[max(slices.IndexFunc(owners, isActive), 0)] == self
 	}}

@@ -6,12 +6,9 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord/records/manifest"
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/engine/owning"
 )
 
-var _ owning.Roster = (*cluster)(nil)
-
-// Identify implements owning.Roster. It prefers the id that a server has stated to the member at its address, because
+// Identify implements engine.Ring. It prefers the id that a server has stated to the member at its address, because
 // a server whose disk was replaced has the address of its predecessor, but lacks that member's data.
 func (c *cluster) Identify(server engine.Peer, stated string) (id string, listed bool) {
 	p := c.handover.Placement()
@@ -23,7 +20,7 @@ func (c *cluster) Identify(server engine.Peer, stated string) (id string, listed
 	return id, p.Has(id)
 }
 
-// Members implements owning.Roster. It returns the number of servers that the manifest lists, including those that are
+// Members implements engine.Ring. It returns the number of servers that the manifest lists, including those that are
 // down, or 0 if the manifest has no ring.
 func (c *cluster) Members() int {
 	if p := c.handover.Placement(); p != nil {
@@ -32,14 +29,14 @@ func (c *cluster) Members() int {
 	return 0
 }
 
-// Covered implements owning.Roster. It reports whether this server and the members whose ids are in others together
+// Covered implements engine.Ring. It reports whether this server and the members whose ids are in others together
 // have copies of the data of all other servers in the manifest.
 func (c *cluster) Covered(others []string) bool {
 	p := c.handover.Placement()
 	return p == nil || p.Covered(func(id string) bool { return id == c.ServerID() || slices.Contains(others, id) })
 }
 
-// Machine implements owning.Roster. It returns the name of the machine on which the given server runs, or "" if the
+// Machine implements engine.Ring. It returns the name of the machine on which the given server runs, or "" if the
 // ring does not record that.
 func (c *cluster) Machine(of engine.Peer) string {
 	p := c.handover.Placement()
@@ -53,7 +50,7 @@ func (c *cluster) Machine(of engine.Peer) string {
 	}
 }
 
-// Direct implements owning.Roster. It reports whether a call is known to come directly from a client. name is the
+// Direct implements engine.Ring. It reports whether a call is known to come directly from a client. name is the
 // cluster name in that call. Proxies append a manifest.Stamp to the name whenever they route a call by the manifest's
 // ring.
 func (c *cluster) Direct(name []byte) bool {

@@ -20,7 +20,6 @@ import (
 	"github.com/jubatus/jubatus-go/learner/disk/saves"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/engine/config"
-	"github.com/jubatus/jubatus-go/learner/engine/export"
 	"github.com/jubatus/jubatus-go/learner/engine/finite"
 	"github.com/jubatus/jubatus-go/learner/replica/positioned"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -106,10 +105,6 @@ func (s *Server) save(c *engine.Call) error {
 	if err != nil {
 		return err
 	}
-	if receive := export.From(c.Context); receive != nil {
-		c.Out = mpack.AppendMapHeader(c.Out, 0)
-		return s.exportTo(c.Context, id, receive)
-	}
 
 	write := func() (string, error) { return s.saveAs(c.Context, id) }
 	path, err := member.Save(c.Context, s.membershipProtocol(), id, optional.SaveNumber(c.Args), write)
@@ -161,18 +156,6 @@ func (s *Server) saveAs(ctx context.Context, id string) (string, error) {
 	return path, nil
 }
 
-// exportTo passes the contents of a model file with the given id to receive, without writing it.
-func (s *Server) exportTo(ctx context.Context, id string, receive export.Receiver) error {
-	head, model, err := s.packModelWithFileHeader(ctx, id)
-	if err != nil {
-		return err
-	}
-	defer model.Release()
-
-	receive(head, model.Bytes)
-	return nil
-}
-
 // packModelWithFileHeader packs the model in memory, and returns the header and the contents of a model file with the
 // given id. The caller must release model.
 func (s *Server) packModelWithFileHeader(ctx context.Context, id string) (head []byte, model *packed.Copy, err error) {
@@ -202,7 +185,8 @@ func (s *Server) load(c *engine.Call) error {
 	if err != nil {
 		return err
 	}
-	if err = s.membershipProtocol().LoadSaved(c.Context, id, func() error { return s.loadSavedModelLocally(c.Context, id) }); err == nil {
+	alone := func() error { return s.loadSavedModelLocally(c.Context, id) }
+	if err = s.membershipProtocol().LoadSaved(c.Context, id, c.Relayed, alone); err == nil {
 		c.Out = mpack.AppendBool(c.Out, true)
 	}
 	return err

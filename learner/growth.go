@@ -13,7 +13,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/wait"
-	"github.com/jubatus/jubatus-go/learner/engine/bounded"
+	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/replica/lifecycle"
 	"github.com/jubatus/jubatus-go/rpc/outcome"
 	"github.com/jubatus/jubatus-go/rpc/service"
@@ -170,7 +170,7 @@ func (g *sizeLimiter) timeUntilNextCheck(change int64) time.Duration {
 // large, it first calls collect to force a garbage collection, because much of the heap may be garbage.
 func (g *sizeLimiter) updateModelFullState(read func() heapMeasurement, collect func(), s mixSummary) {
 	h := read()
-	if err := g.engineLimitError(); !errors.Is(err, bounded.ErrUnbounded) {
+	if err := g.engineLimitError(); !errors.Is(err, engine.ErrUnbounded) {
 		g.recordSizeCheckResult(h.live, err)
 		// Clear awaitsMix, which may still be set from a previous model that did not limit its own size.
 		g.awaitsMix.Store(false)
@@ -200,12 +200,12 @@ func (g *sizeLimiter) updateModelFullState(read func() heapMeasurement, collect 
 }
 
 // engineLimitError returns why a model that keeps itself within the limit cannot grow, or nil. For other models, it
-// returns bounded.ErrUnbounded.
+// returns engine.ErrUnbounded.
 func (g *sizeLimiter) engineLimitError() error {
 	if overflow := g.engineLimitCheck.Load(); overflow != nil {
 		return (*overflow)()
 	}
-	return bounded.ErrUnbounded
+	return engine.ErrUnbounded
 }
 
 // recordSizeCheckResult records the result of a size check: the model's size, and the error with which updates are
@@ -265,7 +265,7 @@ func (g *sizeLimiter) checkMayGrow() error {
 }
 
 // delegateLimitToEngine passes the limit to e, an engine that can stay within it by itself. e is nil for other engines.
-func (g *sizeLimiter) delegateLimitToEngine(e bounded.Engine, model *sync.RWMutex) {
+func (g *sizeLimiter) delegateLimitToEngine(e engine.Bounded, model *sync.RWMutex) {
 	if e == nil || g.max <= 0 {
 		return
 	}

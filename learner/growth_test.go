@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/jubatus/jubatus-go/learner/engine/bounded"
+	"github.com/jubatus/jubatus-go/learner/engine"
 )
 
 // The model is too large only if a garbage collection does not help.
@@ -38,7 +38,7 @@ func TestGrowthOfBoundedEngines(t *testing.T) {
 	g := sizeLimiter{max: 100}
 	g.engineLimitCheck.Store(new(func() error { return overflow }))
 
-	for _, overflow = range []error{nil, bounded.ErrUnbounded, nil} {
+	for _, overflow = range []error{nil, engine.ErrUnbounded, nil} {
 		g.updateModelFullState(func() heapMeasurement { return heapMeasurement{live: 120, withGarbage: 120} }, func() {}, mixSummary{})
 		if err := g.checkMayGrow(); (err == nil) != (overflow == nil) {
 			t.Errorf("with the overflow %v, an update gets %v", overflow, err)

@@ -187,7 +187,7 @@ func (s *Server) wrapEngineHandler(m *service.Method, h engine.Handler) rpc.Hand
 			c = new(engine.Call)
 		}
 		c.Context, c.Name, c.Args, c.N, c.Out = ctx, name, args, argc-1, out
-		c.Limiter, c.MaxOut = req, req.MaxResult()
+		c.Limiter, c.MaxOut, c.Relayed = req, req.MaxResult(), req.Relayed()
 		c.Begin(&s.model, m.Lock)
 		// Unlock the model even if the handler panics. Calls with invalid
 		// arguments do not count as updates.

@@ -25,7 +25,6 @@ import (
 	"github.com/jubatus/jubatus-go/integration/testkit/nettest"
 	"github.com/jubatus/jubatus-go/integration/testkit/poll"
 	"github.com/jubatus/jubatus-go/internal/daemon"
-	"github.com/jubatus/jubatus-go/internal/statedir"
 	"github.com/jubatus/jubatus-go/learner/cluster/mix"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/engines/classifier"
@@ -117,7 +116,6 @@ type running struct {
 	client      *rpc.Client
 	cancel      context.CancelFunc
 	result      chan error
-	agentState  *statedir.State // may be nil
 }
 
 // prepare makes a standalone server of type stat, on a free port, that does not run
@@ -185,9 +183,6 @@ func (r *running) run(t testing.TB) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
 	r.cancel = cancel
-	if r.agentState != nil {
-		ctx = statedir.NewContext(ctx, *r.agentState)
-	}
 	go func() { r.result <- r.Run(ctx) }()
 	t.Cleanup(func() { r.stop(t) })
 	poll.Until(t, "RPC server startup", func() bool { return r.log.count("RPC server startup") > 0 })

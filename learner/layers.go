@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/jubatus/jubatus-go/learner/cluster/consumers"
-	"github.com/jubatus/jubatus-go/learner/cluster/member"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/engine/config"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -52,7 +51,6 @@ func (s *Server) layers(mode startMode) []layer {
 		// The routing layer decides whether this server alone or the whole cluster executes a call. The layers listed
 		// after it wrap it, so they apply in both cases.
 		forEngineMethods(s.service, s.routingLayer),
-		forMethod("load", markRelayed),
 
 		// If the model has a default label, this layer delays the learning of explicit labels. It is inside trialLayer,
 		// so that it also applies to the labels that trialLayer passes on.
@@ -167,6 +165,3 @@ func onlyIf(needed bool, wrap layer) layer {
 
 // passThroughLayer is the layer that wraps no method.
 func passThroughLayer(_ *service.Method, next rpc.Handler) rpc.Handler { return next }
-
-// markRelayed is the layer that notes in a call's context whether a proxy or another server has relayed it.
-func markRelayed(_ *service.Method, next rpc.Handler) rpc.Handler { return member.MarkRelayed(next) }

@@ -8,7 +8,6 @@ import (
 	"github.com/jubatus/jubatus-go/integration/testkit/poll"
 	"github.com/jubatus/jubatus-go/internal/metrics"
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/replica/capability"
 )
 
 // sized is an engine with a status and a quality.
@@ -28,7 +27,7 @@ func (sized) Quality() []engine.Metric {
 
 // A model that is locked for long does not delay its metrics for long.
 func TestModelFigures(t *testing.T) {
-	s := &Server{engine: sized{}, capabilities: capability.Of(sized{})}
+	s := &Server{engine: sized{}, capabilities: engine.CapabilitiesOf(sized{})}
 	check := func(when string, want map[*metrics.Metric]float64) {
 		t.Helper()
 		got := s.currentReport().metricValues()

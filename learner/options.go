@@ -17,6 +17,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord/records/versions"
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/files"
+	"github.com/jubatus/jubatus-go/internal/statedir"
 	"github.com/jubatus/jubatus-go/internal/version"
 	"github.com/jubatus/jubatus-go/learner/cluster/mix"
 	"github.com/jubatus/jubatus-go/learner/disk/durable"
@@ -104,6 +105,9 @@ type Options struct {
 	Checkpoint func(ctx context.Context, dir, id string) error
 
 	Versions versions.Options
+
+	// AgentState is the state directory that the server's agent offers on ZooKeeper. It is used on a best-effort basis.
+	AgentState *statedir.State
 
 	// Connect connects to the coordination service of the server's cluster. It fails if the service cannot be reached
 	// within the session timeout. If it is nil, the server is standalone, and the following options, up to DrainTimeout,

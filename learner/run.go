@@ -13,7 +13,6 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/daemon"
 	"github.com/jubatus/jubatus-go/internal/files"
-	"github.com/jubatus/jubatus-go/internal/statedir"
 	"github.com/jubatus/jubatus-go/learner/engine/config"
 	"github.com/jubatus/jubatus-go/learner/engine/config/itemsconfig"
 	"github.com/jubatus/jubatus-go/learner/replica/lifecycle"
@@ -41,7 +40,7 @@ type nodeRunner struct {
 // had started.
 func (s *Server) Run(ctx context.Context) error {
 	s.logStartup()
-	s.useStateDirFromAgent(statedir.FromContext(ctx))
+	s.useStateDirFromAgent(s.opts.AgentState)
 	r := &nodeRunner{Server: s, notifyServing: func() {}, stopWatchdog: func() {}}
 	if s.opts.Serving != nil {
 		r.notifyServing = sync.OnceFunc(s.opts.Serving)

@@ -22,7 +22,6 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/engine/config"
 	"github.com/jubatus/jubatus-go/learner/replica"
-	"github.com/jubatus/jubatus-go/learner/replica/capability"
 	"github.com/jubatus/jubatus-go/learner/replica/lifecycle"
 	"github.com/jubatus/jubatus-go/learner/replica/positioned"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -72,7 +71,7 @@ type Server struct {
 	engine     engine.Engine
 
 	// capabilities lists what the engine can do beyond engine.Engine.
-	capabilities capability.Set
+	capabilities engine.Capabilities
 
 	// storedEngine is the engine together with its read positions in message topics. Files, the journal and MIX use it
 	// instead of engine.

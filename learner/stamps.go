@@ -9,7 +9,6 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/cluster/clocks"
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/engine/stamps"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/service"
 )
@@ -27,8 +26,8 @@ const (
 
 // timestampCorrector returns the corrector of the timestamps of the engine's changes, or nil if the engine has none or
 // the server is standalone.
-func (s *Server) timestampCorrector() *stamps.Corrector {
-	if holder, ok := s.replica.Rejoin.Compare.(stamps.Holder); ok && s.cluster != nil {
+func (s *Server) timestampCorrector() engine.StampCorrector {
+	if holder, ok := s.replica.Rejoin.Compare.(engine.Stamped); ok && s.cluster != nil {
 		return holder.Stamps()
 	}
 	return nil

@@ -21,7 +21,7 @@ import (
 
 func (s *Server) newStore() *durable.Store {
 	o := durable.Options{
-		Dir: s.opts.State, Sync: s.opts.Sync, Period: s.opts.CheckpointPeriod,
+		Dir: s.opts.State, Sync: s.opts.Sync, Period: s.opts.CheckpointPeriod, BestEffort: s.opts.AgentState != nil,
 		Service: s.service, Engine: s.storedEngine, Model: &s.model, Config: s.config, Text: s.configText,
 		Now: s.opts.Now, Log: s.log,
 		Build:  func(c *config.Value) (engine.Engine, error) { return s.newEngine(c, false) },

@@ -9,9 +9,9 @@ import (
 	"github.com/jubatus/jubatus-go/coord/records/manifest"
 	"github.com/jubatus/jubatus-go/internal/clock"
 	"github.com/jubatus/jubatus-go/learner/cluster/consumers"
+	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/engine/waiting"
 	"github.com/jubatus/jubatus-go/learner/replica"
-	"github.com/jubatus/jubatus-go/learner/replica/capability"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 	"github.com/jubatus/jubatus-go/rpc/service"
@@ -21,7 +21,7 @@ import (
 
 // trialHandlers executes the calls that carry a trial.Request, by which a proxy compares a model with its challenger.
 type trialHandlers struct {
-	engine             capability.Scorer
+	engine             engine.Scorer
 	model              *replica.Replica
 	configText         string
 	pendingPredictions *waiting.Store

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/jubatus/jubatus-go/learner/replica/capability"
+	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/datum"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -21,7 +21,7 @@ type emptyPredictionExplainer struct {
 	model *sync.RWMutex
 
 	// counter is nil if the model does not count its examples.
-	counter capability.Counter
+	counter engine.Counter
 
 	// hasColumns is set if the model records the columns of its examples. Only then can an explanation name the keys
 	// that the model has never seen.

@@ -70,7 +70,7 @@ func (c *unmanagedCluster) prepare(port int) *running {
 func (c *unmanagedCluster) start(port int, dir string) *running {
 	r := c.prepare(port)
 	if dir != "" {
-		r.agentState = &statedir.State{Dir: dir}
+		r.opts.AgentState = &statedir.State{Dir: dir}
 	}
 	r.run(c.t)
 	r.waitActive(c.t, c.service)
@@ -197,7 +197,9 @@ func TestAgentStateOfAnotherConfiguration(t *testing.T) {
 		a.stop(t)
 		c.configure(`{"window_size": 5}`)
 
-		if err := c.prepare(1).Run(statedir.NewContext(t.Context(), *a.agentState)); err == nil {
+		next := c.prepare(1)
+		next.opts.AgentState = a.opts.AgentState
+		if err := next.Run(t.Context()); err == nil {
 			t.Error("the server has used the directory")
 		}
 		c.start(1, dir).expectSum(t, nil)

@@ -21,18 +21,23 @@ func (s *Server) Call(ctx context.Context, method string, params []byte) ([]byte
 	defer req.releaseAttachment()
 	result, err := m.sync(ctx, &req, nil)
 	if err != nil {
-		reply := mpack.NewReader(appendError(nil, err))
-		var remote RemoteError
-		if remote.Object, err = reply.Object(); err == nil {
-			remote.Result, err = reply.Object()
-		}
-		if err != nil {
-			return nil, err
-		}
-		return nil, &remote
+		return nil, AsRemote(err)
 	}
 	if req.attached != nil {
 		result = append(result, req.attached.body...)
 	}
 	return result, nil
+}
+
+// AsRemote returns the error of a handler as a client would receive it, or nil.
+func AsRemote(err error) error {
+	if err == nil {
+		return nil
+	}
+	d := mpack.Decode(new(mpack.NewReader(appendError(nil, err))))
+	remote := &RemoteError{Object: mpack.Read(d, (*mpack.Reader).Object), Result: mpack.Read(d, (*mpack.Reader).Object)}
+	if err := d.Err(); err != nil {
+		return err
+	}
+	return remote
 }

@@ -44,4 +44,3 @@ type Replacement struct {
 	Model string `json:"model,omitempty"`
 	Epoch uint64 `json:"epoch"`
 }
-

@@ -15,7 +15,7 @@ const (
 	Exclusive    LockMode = unix.LOCK_EX
 	TryExclusive LockMode = unix.LOCK_EX | unix.LOCK_NB
 	TryShared    LockMode = unix.LOCK_SH | unix.LOCK_NB
-	Unlock LockMode = unix.LOCK_UN
+	Unlock       LockMode = unix.LOCK_UN
 )
 
 // ErrLocked means that another open file holds the lock.

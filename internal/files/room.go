@@ -24,4 +24,3 @@ func fits(size, free, total int64) bool { return total == 0 || free-size >= rese
 
 // reserve returns how much of a disk a save leaves free.
 func reserve(total int64) int64 { return min(total/20, 1<<30) }
-

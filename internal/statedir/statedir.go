@@ -5,7 +5,6 @@
 package statedir
 
 import (
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -40,19 +39,6 @@ func (s State) Variable() string {
 func FromEnvironment() (s State, ok bool) {
 	err := json.Unmarshal([]byte(os.Getenv(variable)), &s)
 	return s, err == nil && s.Dir != ""
-}
-
-type contextKey struct{}
-
-// NewContext returns the context for running a node whose state directory is that of its agent.
-func NewContext(ctx context.Context, s State) context.Context {
-	return context.WithValue(ctx, contextKey{}, &s)
-}
-
-// FromContext returns the State that was passed to NewContext, or nil.
-func FromContext(ctx context.Context) *State {
-	s, _ := ctx.Value(contextKey{}).(*State)
-	return s
 }
 
 // Prepare creates a directory, and returns an error unless files in it can be written and locked.

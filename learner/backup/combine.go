@@ -131,7 +131,7 @@ func (e *unpacked) Pack(b []byte) []byte { return e.positions.AppendTrailer(e.En
 
 // examples returns from how many the model has learned, or 0 if it does not count them.
 func (e *unpacked) examples() uint64 {
-	if counted, ok := e.Engine.(interface{ Examples() uint64 }); ok {
+	if counted, ok := e.Engine.(engine.Counter); ok {
 		return counted.Examples()
 	}
 	return 0
@@ -227,5 +227,5 @@ func (p *place) Owns(key []byte, n int) bool {
 	return owns(p.ring, p.self) && owns(p.before, p.from) != p.strays
 }
 
-// Strays reports whether Owns selects the data that did not belong to the present model's server.
+// Strays implements engine.Ring.
 func (p *place) Strays() bool { return p.strays }

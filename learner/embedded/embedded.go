@@ -15,19 +15,13 @@
 package embedded
 
 import (
-	"context"
 	"fmt"
 	"log/slog"
 	"os"
-	"sync/atomic"
 	"time"
 
 	"github.com/jubatus/jubatus-go/learner"
-	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/engine/config"
-	"github.com/jubatus/jubatus-go/learner/engine/typed"
 	"github.com/jubatus/jubatus-go/learner/engines"
-	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/client"
 )
 
@@ -59,62 +53,16 @@ func Open(c Config) (*client.Client, error) {
 	if c.Text == "" && c.Model == "" {
 		return nil, fmt.Errorf("open %s: there is neither a configuration nor a model", c.Type)
 	}
-	m := &model{}
-	n, err := learner.New(learner.Options{
+	server, err := learner.New(learner.Options{
 		Type: c.Type, Program: os.Args[0], Version: "embedded",
 		Addr:    "127.0.0.1", // the start of the names of model files, as for servers
 		DataDir: c.Dir, ModelPath: c.Model, Log: c.Log, Now: c.Now, Predicted: c.Predicted,
-	}, func(cfg *config.Value, env engine.Env) (_ engine.Engine, err error) {
-		m.engine, err = factory(cfg, env)
-		return m.engine, err
-	})
+	}, factory)
 	if err == nil {
-		err = n.Open(c.Text)
+		err = server.Open(c.Text)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("open %s: %w", c.Type, err)
 	}
-	m.server = n.RPCServer()
-	return client.New(m), nil
+	return client.New(server.Local()), nil
 }
-
-// model is a client.Transport that calls the engine's handlers directly.
-type model struct {
-	server *rpc.Server
-	engine engine.Engine
-	closed atomic.Bool
-}
-
-// Call implements client.Transport.
-func (m *model) Call(ctx context.Context, method string, params []byte, _ bool) ([]byte, error) {
-	if m.closed.Load() {
-		return nil, rpc.ErrClosed
-	}
-	return m.server.Call(ctx, method, params)
-}
-
-// NewBatch implements typed.Model.
-func (m *model) NewBatch() typed.Batch {
-	if e, ok := m.engine.(typed.Model); ok {
-		return e.NewBatch()
-	}
-	return nil
-}
-
-// Settle tells an engine that can make use of it that no further examples will come. No call may be in progress.
-func (m *model) Settle() {
-	if e, ok := m.engine.(interface{ Settle() }); ok {
-		e.Settle()
-	}
-}
-
-// Test implements typed.Tester. An engine without quantiles has no ranges.
-func (m *model) Test(pairs []typed.Pair) typed.Coverage {
-	if e, ok := m.engine.(typed.Tester); ok {
-		return e.Test(pairs)
-	}
-	return typed.Coverage{}
-}
-
-// Close implements client.Transport.
-func (m *model) Close() { m.closed.Store(true) }

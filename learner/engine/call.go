@@ -22,6 +22,9 @@ type Call struct {
 	// Name is the name of the cluster, as the client sent it.
 	Name []byte
 
+	// Relayed is set if a proxy or another server has sent the call.
+	Relayed bool
+
 	// Args reads the arguments that follow the cluster's name, and N is their number.
 	Args mpack.Reader
 	N    int

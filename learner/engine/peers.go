@@ -7,12 +7,14 @@ import (
 
 // Peers gives engines access to the other servers of a cluster, so that they can store each piece of data on the servers to
 // which the hash ring assigns its key. The methods may wait for the network and must be called without the model lock,
-// except for Owns and Generation, which never wait. The text of the errors that they return may be passed on to
+// except for Owns, Generation and those of Ring, which never wait. The text of the errors that they return may be passed on to
 // clients.
 type Peers interface {
-	// NextID returns an id that is unique in the cluster. The first is 1. floor is above the generated ids that the
+	Ring
+
+	// NextID returns an id that is unique in the cluster. The first is 1. least is above the generated ids that the
 	// engine has from before the call, as in a loaded model. The new id is at least that.
-	NextID(ctx context.Context, floor uint64) (uint64, error)
+	NextID(ctx context.Context, least uint64) (uint64, error)
 
 	// Owners returns the first n distinct servers for a key, or all if there are
 	// fewer, in ring order. It is an error if the ring is empty.
@@ -45,7 +47,7 @@ type Peer struct {
 
 // Alone implements Peers for an engine that works on a cluster server's model without being connected to the cluster, for
 // example to replay that server's changes. It has no other servers and no ring.
-type Alone struct{}
+type Alone struct{ Unrecorded }
 
 var errNoOtherServers = errors.New("there are no other nodes")
 

@@ -11,36 +11,6 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/outcome"
 )
 
-// Rejoiner is an Engine whose servers store data for each other, instead of sharing it through MIX. A server that rejoins
-// its cluster with old data reconciles it with the data of the other servers.
-type Rejoiner interface {
-	// Rejoin reconciles this server's data with those of the other servers when this server rejoins its cluster. It fetches
-	// what has changed while this server was away, removes what was removed meanwhile, and sends the other servers what
-	// they lack. It is first called when the server is on the hash ring and answers other servers, but is not yet active
-	// for clients. It is called again some seconds later, when all processes know the new ring, and may be called
-	// at later times too, whenever the copies may have diverged.
-	//
-	// c has a context, the model and a recorder, but no method. The caller does not hold the model's lock. If Rejoin
-	// fails, the engine may lack changes from the servers that the error names.
-	Rejoin(c *Call) error
-}
-
-// Collector is an Engine whose servers store data for each other only if the ring in their cluster's manifest has two
-// copies. In other clusters, it is unlike a Rejoiner: nothing repairs its data, or tells it that it has missed a clear.
-type Collector interface {
-	// Collect fetches the data of this server's keys from the other servers. c is as for Rejoiner.Rejoin.
-	Collect(c *Call) error
-}
-
-// Owner is an Engine with data that MIX does not share, such as rows that only their owners store. It lets the server keep
-// these data when it loads a peer's model.
-type Owner interface {
-	// KeepOwn saves the data that MIX does not share. It is called with the shared lock held, before the model is
-	// replaced by that of a peer. After the replacement, the returned function restore is called with the exclusive
-	// lock held, and puts the saved data back.
-	KeepOwn() (restore func())
-}
-
 // ErrNotComparable is the error with which a server answers a request to compare data (anti-entropy) if it has none to
 // compare.
 var ErrNotComparable error = outcome.NotComparable

@@ -8,15 +8,6 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// Stateful is an Engine, or a part of one, with state that the model file format of the original Jubatus cannot store,
-// such as random generators, the next id, and what was clustered last. What the engine learns later depends on this
-// state.
-type Stateful interface {
-	// State passes each value of the state to s, always in the same order. If s is reading, that overwrites the values
-	// (exclusive lock). Otherwise it leaves them unchanged (shared lock).
-	State(s *State)
-}
-
 // State encodes or decodes the values of a Stateful. Each of its methods writes or reads one value, depending on the
 // direction, so that a single function can describe both encoding and decoding.
 type State struct {

@@ -8,18 +8,17 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/engine/typed"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 	table "github.com/jubatus/jubatus-go/rpc/service"
 )
 
 // truthOf decodes the head of an example.
-func truthOf(typ string, head []byte) typed.Value {
+func truthOf(typ string, head []byte) engine.Target {
 	r := mpack.NewReader(head)
 	if typ == "regression" {
-		return typed.Value{Number: must(r.Float64())}
+		return engine.Target{Number: must(r.Float64())}
 	}
-	return typed.Value{Label: must(r.String())}
+	return engine.Target{Label: must(r.String())}
 }
 
 // Typed batches give the same model as single calls, however far ahead they are filled, and although evictions
@@ -33,16 +32,16 @@ func TestTypedBatches(t *testing.T) {
 			encoded.bound(limit)
 			direct.bound(limit)
 
-			empty, filled := make(chan typed.Batch, ahead), make(chan typed.Batch, ahead)
+			empty, filled := make(chan engine.Batch, ahead), make(chan engine.Batch, ahead)
 			for range ahead {
-				empty <- direct.Engine.(typed.Model).NewBatch()
+				empty <- direct.Engine.(engine.BatchLearner).NewBatch()
 			}
 			var learning sync.WaitGroup
 			learning.Go(func() {
 				for b := range filled {
-					c := engine.Call{Context: typed.With(t.Context(), b)}
+					c := engine.Call{Context: t.Context()}
 					c.Begin(new(sync.RWMutex), table.Update)
-					if err := direct.Handlers()["train"](&c); err != nil || c.Learned != size || len(b.Answers()) != size {
+					if err := direct.Engine.(engine.BatchLearner).LearnBatch(&c, b); err != nil || c.Learned != size || len(b.Answers()) != size {
 						t.Errorf("%v: %d examples were learned, with %d answers: %v", m, c.Learned, len(b.Answers()), err)
 					}
 					empty <- b

@@ -60,7 +60,7 @@ func (r *Replica) Replace(commit func(), v changes.ModelVersion) {
 	if commit != nil {
 		commit()
 	}
-	if e, ok := r.Engine.(interface{ NewEpoch() }); ok && v.Epoch != r.version.Epoch {
+	if e, ok := r.Engine.(engine.EpochAware); ok && v.Epoch != r.version.Epoch {
 		e.NewEpoch() // after a load, or a clear that the server has missed
 	}
 	*r.version = v
@@ -116,7 +116,7 @@ func (r *Replica) Clear(ctx context.Context, epoch uint64, record func()) error 
 // progress. The next one would drop the diffs with the lower versions.
 func (r *Replica) ResetVersions() {
 	for _, m := range r.Engine.Mixables() {
-		if v, ok := m.(interface{ ResetVersion() }); ok {
+		if v, ok := m.(engine.VersionResetter); ok {
 			v.ResetVersion()
 		}
 	}

@@ -2,8 +2,8 @@ package vectors
 
 import (
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/features/fv"
 	"github.com/jubatus/jubatus-go/learner/engine/waiting"
+	"github.com/jubatus/jubatus-go/learner/features/fv"
 	"github.com/jubatus/jubatus-go/rpc/datum"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 	"github.com/jubatus/jubatus-go/rpc/wire/attemptid"

@@ -55,8 +55,9 @@ type server struct {
 	state, sync                string
 	keepEvery, keepFor         string
 	acceptLoss, replaceConfig  bool
-	stateDir                   string // the state directory that is used; empty if there is none
-	defaultDir                 bool   // whether that is the default
+	stateDir                   string          // the state directory that is used; empty if there is none
+	defaultDir                 bool            // whether that is the default
+	agentState                 *statedir.State // the directory that an agent offers; may be nil
 }
 
 // Run executes the command and returns its exit code.
@@ -145,17 +146,15 @@ func (r *server) serve() error {
 		return r.fatal(err)
 	}
 
+	if state, ok := statedir.FromEnvironment(); ok && r.state == "" {
+		r.agentState = &state
+	}
 	n, err := r.node()
 	if err != nil {
 		return r.fatal(err)
 	}
 	r.listWithMachine()
-	return r.untilSignal(func(ctx context.Context) error {
-		if state, ok := statedir.FromEnvironment(); ok && r.state == "" {
-			ctx = statedir.NewContext(ctx, state)
-		}
-		return n.Run(ctx)
-	})
+	return r.untilSignal(n.Run)
 }
 
 // checkConfigOfDaemon returns an error if a daemon's configuration file is invalid. A node reads it only after it has
@@ -225,6 +224,7 @@ func (r *server) node() (*learner.Server, error) {
 
 		State:        r.stateDir,
 		DefaultState: r.defaultDir,
+		AgentState:   r.agentState,
 		Sync:         durable.Sync(r.sync),
 		Checkpoint:   startCheckpoint,
 

@@ -6,7 +6,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/training/estimator"
 	"github.com/jubatus/jubatus-go/cmd/internal/training/examples"
 	"github.com/jubatus/jubatus-go/cmd/internal/training/score"
-	"github.com/jubatus/jubatus-go/learner/engine/typed"
+	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/feedback/calibration"
 )
 
@@ -15,7 +15,7 @@ type calibrationTest struct {
 	model         *estimator.Model
 	probabilities bool // whether a classifier's scores are
 	ranking       calibration.Ranking
-	pairs         []typed.Pair // the latest
+	pairs         []engine.Pair // the latest
 }
 
 // testedPairs is the number of a test's last rows whose ranges are checked.
@@ -38,7 +38,7 @@ func (t *calibrationTest) add(x examples.Truth, a estimator.Answer) {
 	switch {
 	case t == nil:
 	case t.model.Type == "regression":
-		t.pairs = append(t.pairs[max(len(t.pairs)+1-testedPairs, 0):], typed.Pair{Estimate: a.Value, Target: x.Value})
+		t.pairs = append(t.pairs[max(len(t.pairs)+1-testedPairs, 0):], engine.Pair{Estimate: a.Value, Target: x.Value})
 	case len(a.Chosen) > 0:
 		rare := a.Chosen[0]
 		probability := rare.Share
@@ -55,8 +55,8 @@ func (t *calibrationTest) finish(ctx context.Context, c *Candidate) {
 	if t == nil {
 		return
 	}
-	if tester, ok := t.model.Transport().(typed.Tester); ok && c.Tested != nil {
-		c.Coverage = tester.Test(t.pairs)
+	if local := t.model.Local; local != nil && c.Tested != nil {
+		c.Coverage = local.Test(t.pairs)
 	}
 
 	for _, label := range t.model.Chosen {

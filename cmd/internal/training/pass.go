@@ -19,9 +19,9 @@ type pass struct {
 	model       *estimator.Model
 	rows        *examples.Converter
 	score       *score.Score
-	calibration *calibrationTest   // nil unless it is a test
-	step        func(rows int) // is called with the number of rows that were processed
-	limit       time.Duration  // ends the pass with an error; 0 for none
+	calibration *calibrationTest // nil unless it is a test
+	step        func(rows int)   // is called with the number of rows that were processed
+	limit       time.Duration    // ends the pass with an error; 0 for none
 	learn       bool
 	keepOrder   bool // whether even the servers of a cluster get one batch after the other
 

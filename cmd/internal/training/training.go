@@ -18,7 +18,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/training/score"
 	"github.com/jubatus/jubatus-go/docs"
 	"github.com/jubatus/jubatus-go/learner/disk/newmodel"
-	"github.com/jubatus/jubatus-go/learner/engine/typed"
+	"github.com/jubatus/jubatus-go/learner/engine"
 )
 
 // Trainer trains models with the same rows.
@@ -53,7 +53,7 @@ type Candidate struct {
 	Learned                *score.Score        // of every row before it was learned; nil for a model without labels
 	Tested                 *score.Score        // of the test; nil if there is none
 	Rare                   *score.Rare         // nil unless a classifier has a rare label
-	Coverage               typed.Coverage      // of a regression's ranges in the test
+	Coverage               engine.Coverage     // of a regression's ranges in the test
 	Skipped, Weightless    int                 // rows without a label or an id, and with the weight 0
 	Warnings, TestWarnings []string
 	Err                    error // why the method is not comparable
@@ -123,8 +123,8 @@ func (r *Trainer) measure(ctx context.Context, c *Candidate, limit time.Duration
 	for pass := 1; pass < c.Passes && err == nil; pass++ {
 		err = m.Learn(ctx, r.Rows.LabeledInMemory())
 	}
-	if s, ok := m.Transport().(interface{ Settle() }); ok && err == nil {
-		s.Settle()
+	if m.Local != nil && err == nil {
+		m.Local.Settle()
 	}
 	calibrating := beginCalibration(c)
 	known := &examples.Knowledge{}

@@ -72,7 +72,7 @@ func NewCluster(t testing.TB, factory engine.Factory, typ, cfg string, n int) *C
 	}
 	for i := range n {
 		env := c.env(i)
-		env.Peers = peersOf{c, i}
+		env.Peers = peersOf{Cluster: c, self: i}
 		e := Build(t, factory, cfg, env)
 		c.Engines = append(c.Engines, e)
 		c.members = append(c.members, &member{
@@ -141,6 +141,7 @@ func (c *Cluster) execute(ctx context.Context, i int, method string, params []by
 
 // peersOf implements engine.Peers for one server of the Cluster.
 type peersOf struct {
+	engine.Unrecorded
 	*Cluster
 	self int
 }

@@ -142,6 +142,7 @@ func put(t testing.TB, e engine.Engine, mixed []byte) {
 // alone is the Peers of an engine that must not use them, once t is set. Only while the result of a
 // MIX is added, it may look for a ring.
 type alone struct {
+	engine.Unrecorded
 	t     testing.TB
 	mixes bool
 }

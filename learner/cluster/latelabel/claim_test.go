@@ -11,7 +11,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/records/manifest"
 	"github.com/jubatus/jubatus-go/integration/testkit/coordtest"
-	"github.com/jubatus/jubatus-go/learner/replica/capability"
+	"github.com/jubatus/jubatus-go/learner/engine"
 )
 
 // leavePrediction leaves a state directory with a prediction, and returns the id of that.
@@ -112,7 +112,7 @@ func TestOpen(t *testing.T) {
 	dir := t.TempDir()
 	n := newNode(t, newStore())
 	r := &resumer{node: n, id: leavePrediction(t, dir)}
-	n.Attach(capability.Set{Waiting: n.store, Resumer: r})
+	n.Attach(engine.Capabilities{Waiting: n.store, Resumer: r})
 
 	n.must(n.Open(t.Context(), dir, false))
 	n.must(n.Preserve(func() error {

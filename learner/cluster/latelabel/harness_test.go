@@ -14,7 +14,6 @@ import (
 	"github.com/jubatus/jubatus-go/learner/cluster/member"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/engine/waiting"
-	"github.com/jubatus/jubatus-go/learner/replica/capability"
 	"github.com/jubatus/jubatus-go/learner/replica/lifecycle"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -59,7 +58,7 @@ func newNode(t *testing.T, store *waiting.Store) *node {
 	n.Service = New(Server{
 		Name: "m", Life: lifecycle.New(), RPC: rpc.NewServer(rpc.Options{}), Log: discard, Handler: unjournaled, Commit: n.commitJournal,
 	})
-	n.Attach(capability.Set{Waiting: store})
+	n.Attach(engine.Capabilities{Waiting: store})
 	n.label = n.WrapLabel(&service.Method{Name: "label"}, n.learnLabel)
 	n.server.RPC.Handle(MethodLearnExpired, n.HandleExpired)
 	n.server.Life.Set(lifecycle.State{Phase: lifecycle.Serving})

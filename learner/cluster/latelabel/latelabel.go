@@ -16,7 +16,6 @@ import (
 	"github.com/jubatus/jubatus-go/learner/cluster/mirroring"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/engine/waiting"
-	"github.com/jubatus/jubatus-go/learner/replica/capability"
 	"github.com/jubatus/jubatus-go/learner/replica/lifecycle"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/service"
@@ -60,9 +59,9 @@ type Service struct {
 	server Server
 
 	// These fields are set while the lifecycle is Starting, and constant afterwards.
-	store   *waiting.Store  // nil if the engine makes no predictions that wait
-	resumer waiting.Resumer // nil unless the engine must know which predictions were restored
-	learn   rpc.Handler     // learns a label at once; nil if the service has no method label
+	store   *waiting.Store // nil if the engine makes no predictions that wait
+	resumer engine.Resumer // nil unless the engine must know which predictions were restored
+	learn   rpc.Handler    // learns a label at once; nil if the service has no method label
 
 	// These fields are set by Open. The first two stay nil unless the predictions are mirrored.
 	owner     atomic.Pointer[mirroring.Owner]
@@ -81,7 +80,7 @@ func New(server Server) *Service {
 }
 
 // Attach gives the service the predictions of the server's engine.
-func (s *Service) Attach(can capability.Set) {
+func (s *Service) Attach(can engine.Capabilities) {
 	s.store = can.Waiting
 	s.resumer = can.Resumer
 }

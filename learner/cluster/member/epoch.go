@@ -96,7 +96,7 @@ func (r replacer) Clear(ctx context.Context, alone func() error) error {
 }
 
 // LoadSaved implements Protocol.
-func (r replacer) LoadSaved(ctx context.Context, id string, alone func() error) error {
+func (r replacer) LoadSaved(ctx context.Context, id string, relayed bool, alone func() error) error {
 	if done, err := r.follower.ifLegacy(alone); done {
 		return err
 	}
@@ -106,7 +106,6 @@ func (r replacer) LoadSaved(ctx context.Context, id string, alone func() error) 
 	}
 
 	cause := "load " + id
-	relayed := isRelayed(ctx) // Lead passes another context
 	late := false
 	// The lock keeps servers from mixing or adopting before all have loaded their files.
 	err = r.Master.Lead(ctx, func(ctx context.Context) error {

@@ -36,7 +36,7 @@ func TestWithoutAManifest(t *testing.T) {
 		r.change(makeLegacy)
 		r.attach()
 		r.expectError("Clear", r.clear(), errAlone)
-		r.expectError("LoadSaved", r.Protocol.LoadSaved(r.ctx, "id", actAlone), errAlone)
+		r.expectError("LoadSaved", r.Protocol.LoadSaved(r.ctx, "id", false, actAlone), errAlone)
 		r.expectError("LoadBackup", r.Protocol.LoadBackup(7, nil, actAlone), errAlone)
 	})
 

@@ -21,8 +21,9 @@ type Protocol interface {
 
 	// Clear begins an epoch with an empty model.
 	Clear(ctx context.Context, alone func() error) error
-	// LoadSaved begins an epoch with the model that was last saved with an id.
-	LoadSaved(ctx context.Context, id string, alone func() error) error
+	// LoadSaved begins an epoch with the model that was last saved with an id. relayed is set if a proxy has sent
+	// the call to all servers.
+	LoadSaved(ctx context.Context, id string, relayed bool, alone func() error) error
 	// LoadBackup loads a model file, which is empty if stage_backup has staged it. The caller holds the master lock, and calls one server after the
 	// other with the same marker. The first one begins the epoch.
 	LoadBackup(marker uint64, file []byte, alone func() error) error
@@ -50,16 +51,18 @@ var ErrNotBroadcast = errors.New("a call for all servers needs every running mem
 // ZooKeeper or a push mixer.
 type Unmanaged struct{}
 
-func (Unmanaged) Enter(context.Context) error                                     { return nil }
-func (Unmanaged) Run()                                                            {}
-func (Unmanaged) Methods() map[string]Handler                                     { return nil }
-func (Unmanaged) Clear(_ context.Context, alone func() error) error               { return alone() }
-func (Unmanaged) LoadSaved(_ context.Context, _ string, alone func() error) error { return alone() }
-func (Unmanaged) LoadBackup(_ uint64, _ []byte, alone func() error) error         { return alone() }
-func (Unmanaged) CommitDue() bool                                                 { return false }
-func (Unmanaged) Commit(context.Context)                                          {}
-func (Unmanaged) Executed(uint64, []replica.Outcome)                              {}
-func (Unmanaged) Leave(context.Context, error)                                    {}
+func (Unmanaged) Enter(context.Context) error                       { return nil }
+func (Unmanaged) Run()                                              {}
+func (Unmanaged) Methods() map[string]Handler                       { return nil }
+func (Unmanaged) Clear(_ context.Context, alone func() error) error { return alone() }
+func (Unmanaged) LoadSaved(_ context.Context, _ string, _ bool, alone func() error) error {
+	return alone()
+}
+func (Unmanaged) LoadBackup(_ uint64, _ []byte, alone func() error) error { return alone() }
+func (Unmanaged) CommitDue() bool                                         { return false }
+func (Unmanaged) Commit(context.Context)                                  {}
+func (Unmanaged) Executed(uint64, []replica.Outcome)                      {}
+func (Unmanaged) Leave(context.Context, error)                            {}
 
 func (Unmanaged) Broadcast(context.Context, engine.Change) ([]byte, error) {
 	return nil, ErrNotBroadcast

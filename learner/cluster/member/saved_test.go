@@ -59,7 +59,7 @@ func (r *rig) savePeer(number uint64, stage func() error) {
 func succeed() error { return nil }
 
 func (r *rig) loadSaved(relayed bool) error {
-	return r.Protocol.LoadSaved(context.WithValue(r.ctx, relayedKey{}, relayed), saveID, actAlone)
+	return r.Protocol.LoadSaved(r.ctx, saveID, relayed, actAlone)
 }
 
 func TestSave(t *testing.T) {

@@ -40,7 +40,7 @@ const maxCompressedDenseBytes = 128 << 10
 // newDiffCompressor returns a compressor that suits the diffs of mixables.
 func newDiffCompressor(mixables []engine.Mixable) diffCompressor {
 	isDense := func(m engine.Mixable) bool {
-		_, ok := m.(interface{ Dense() })
+		_, ok := m.(engine.Dense)
 		return ok
 	}
 	return diffCompressor{zstd: sync.OnceValue(newZstd), diffsAreDense: slices.ContainsFunc(mixables, isDense)}

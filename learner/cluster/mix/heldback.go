@@ -20,7 +20,7 @@ const followUpRoundDelay = 5 * time.Second
 // diff, so that they still have to be shared. The caller must hold the model's lock.
 func anyHoldsBackChanges(mixables []engine.Mixable) bool {
 	return slices.ContainsFunc(mixables, func(m engine.Mixable) bool {
-		holder, ok := m.(interface{ HeldBack() bool })
+		holder, ok := m.(engine.Withholder)
 		return ok && holder.HeldBack()
 	})
 }

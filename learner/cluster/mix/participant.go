@@ -332,7 +332,7 @@ func (p *participant) applyResult(diff, message []byte, parts [][]byte, from dif
 
 // needsAnotherMix reports whether m would gain from another MIX even without further updates.
 func needsAnotherMix(m engine.Mixable) bool {
-	s, ok := m.(interface{ Unsettled() bool })
+	s, ok := m.(engine.Converging)
 	return ok && s.Unsettled()
 }
 

@@ -38,7 +38,7 @@ func (c *checkpointer) chooseWriterAndCheckpoint(ctx context.Context, child bool
 	last := c.last.Load()
 
 	// Check the disk space first, before calls have to wait or a process is started. If there is too little, also
-	// suspend the journal if it is best-effort (see journalRecorder.bestEffort), because it would otherwise fill the
+	// suspend the journal if it is best-effort (see Options.BestEffort), because it would otherwise fill the
 	// disk.
 	if err := saves.CheckSpace(c.Dir, last.size); err != nil {
 		c.rec.suspendIfBestEffort(err)

@@ -12,7 +12,6 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord/records/changes"
 	"github.com/jubatus/jubatus-go/coord/records/manifest"
-	"github.com/jubatus/jubatus-go/internal/statedir"
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/disk/copies"
 	"github.com/jubatus/jubatus-go/learner/disk/journal"
@@ -20,7 +19,6 @@ import (
 	"github.com/jubatus/jubatus-go/learner/disk/stall"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/engine/config"
-	"github.com/jubatus/jubatus-go/learner/engine/owning"
 	"github.com/jubatus/jubatus-go/learner/replica"
 	"github.com/jubatus/jubatus-go/learner/replica/positioned"
 	"github.com/jubatus/jubatus-go/rpc/service"
@@ -76,6 +74,11 @@ type Options struct {
 
 	// Cluster is the name of the server's cluster, or empty if it is standalone.
 	Cluster string
+	// BestEffort is set if the state directory was provided by the agent that supervises the server, and not requested
+	// by the user. The server then keeps accepting updates after a disk error. It does not journal them, and a later
+	// checkpoint stores them.
+	BestEffort bool
+
 	// CompatibilityMode is set if some servers of the cluster may run the original C++ Jubatus, as in engine.Env.CompatibilityMode. It is
 	// recorded in each checkpoint.
 	CompatibilityMode bool
@@ -137,7 +140,7 @@ func New(o Options) *Store {
 	s.directory = stateDirectory{Options: &s.Options}
 	s.journalRecorder = journalRecorder{Options: &s.Options, replica: replica.New(o.Engine, o.Model, o.Version), wakeCheckpointer: make(chan struct{}, 1)}
 	s.journalRecorder.declarations = stored.Declarations
-	s.journalRecorder.ringDependentEngine, _ = stored.Engine.(owning.Dependent)
+	s.journalRecorder.ringDependentEngine, _ = stored.Engine.(engine.RingDependent)
 	s.checkpointer = checkpointer{Options: &s.Options, rec: &s.journalRecorder, requests: make(chan chan<- error)}
 	s.restorer = restorer{Options: &s.Options, rec: &s.journalRecorder, checkpoints: &s.checkpointer, handlers: o.Engine.Handlers()}
 	if o.Mixing != nil {
@@ -153,7 +156,6 @@ func Records(m *service.Method) bool { return m.Role != service.Read }
 // with the present model. Until Open returns, Ready returns an error. It waits while a default
 // directory cannot be used.
 func (s *Store) Open(ctx context.Context) error {
-	s.bestEffort = statedir.FromContext(ctx) != nil
 	for {
 		err := s.tryOpen(ctx)
 		if !s.Default || !isDiskError(err) || s.last.Load() != nil {

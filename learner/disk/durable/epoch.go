@@ -116,7 +116,7 @@ func (r *journalRecorder) adoptPeerModel(ctx context.Context, replace func(), re
 	case rejoin.Keeps && rejoin.Compare != nil:
 		// Nothing needs to be replayed or cleared. This engine keeps its own data when it adopts a model. If it has
 		// missed a clear, it finds that out when it compares its data with those of other servers.
-	case rejoin.Keeps && r.bestEffort && r.receivedMixResult.Load():
+	case rejoin.Keeps && r.BestEffort && r.receivedMixResult.Load():
 		// Nothing is replayed or cleared here: this server has been running all along, so it cannot have missed a
 		// clear. A different epoch only means that another server has loaded a file with its own part of the model.
 	case r.Version.Epoch != epoch:

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/integration/testkit/disktest"
-	"github.com/jubatus/jubatus-go/internal/statedir"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/engine/config"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -198,8 +197,8 @@ func background(do func() error) <-chan error {
 // openSupervised opens a store in a new directory of an agent, which is used on a best-effort basis.
 func openSupervised(t *testing.T, change ...func(*Options)) *server {
 	t.Helper()
-	s := newServer(t, newDir(t), change...)
-	succeed(t, s.Open(statedir.NewContext(t.Context(), statedir.State{Dir: s.Dir})))
+	s := newServer(t, newDir(t), append(change, func(o *Options) { o.BestEffort = true })...)
+	succeed(t, s.Open(t.Context()))
 	return s
 }
 

@@ -15,7 +15,6 @@ import (
 	"github.com/jubatus/jubatus-go/learner/disk/journal"
 	"github.com/jubatus/jubatus-go/learner/disk/replay"
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/engine/owning"
 	"github.com/jubatus/jubatus-go/learner/replica"
 	"github.com/jubatus/jubatus-go/learner/replica/declarations"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -29,7 +28,7 @@ type journalRecorder struct {
 	declarations *declarations.State
 
 	// ringDependentEngine is the engine if its changes depend on the ring, and otherwise nil.
-	ringDependentEngine owning.Dependent
+	ringDependentEngine engine.RingDependent
 	ring                replay.RingTracker
 	gate                updateGate
 
@@ -39,11 +38,6 @@ type journalRecorder struct {
 
 	// wakeCheckpointer wakes an idle checkpointer.
 	wakeCheckpointer chan struct{}
-
-	// bestEffort is set if the state directory was provided by the agent that supervises the server, and not requested
-	// by the user. The server then keeps accepting updates after a disk error. It does not journal them, and a later
-	// checkpoint stores them.
-	bestEffort bool
 
 	// journal and the following three fields are set by open.
 	journal *journal.Log
@@ -155,16 +149,16 @@ func (r *journalRecorder) Begin(call Pauser) error {
 // ignoreErrorIfBestEffort returns the disk error err, or nil if the journal is only best-effort, so that the server
 // continues in spite of disk errors.
 func (r *journalRecorder) ignoreErrorIfBestEffort(err error) error {
-	if r.bestEffort {
+	if r.BestEffort {
 		return nil
 	}
 	return err
 }
 
 // suspendIfBestEffort stops journaling until the next checkpoint, and reports whether journaling is stopped. reason is
-// the error that makes this necessary. It does nothing, and returns false, if reason is nil or r.bestEffort is not set.
+// the error that makes this necessary. It does nothing, and returns false, if reason is nil or r.BestEffort is not set.
 func (r *journalRecorder) suspendIfBestEffort(reason error) bool {
-	if !r.bestEffort || reason == nil {
+	if !r.BestEffort || reason == nil {
 		return false
 	}
 	if r.unsavedModelErr.Load() == nil {

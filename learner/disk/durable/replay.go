@@ -8,7 +8,6 @@ import (
 	"github.com/jubatus/jubatus-go/learner/disk/journal"
 	"github.com/jubatus/jubatus-go/learner/disk/replay"
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/engine/owning"
 	"github.com/jubatus/jubatus-go/rpc/service"
 	"github.com/jubatus/jubatus-go/rpc/wire/positions"
 )
@@ -119,7 +118,7 @@ func (r *restorer) replayHashRingRecord(c *engine.Change) error {
 // overrideOwnedKeys makes the engine act as if the server owned the keys in past, so that changes are replayed with the
 // key ownership under which they were recorded. nil restores the present ownership. It does nothing if the engine's
 // changes do not depend on the hash ring.
-func (r *restorer) overrideOwnedKeys(past owning.Keys) {
+func (r *restorer) overrideOwnedKeys(past engine.Keys) {
 	if r.rec.ringDependentEngine == nil {
 		return
 	}

@@ -8,7 +8,6 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord/records/manifest"
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/engine/owning"
 )
 
 // What some changes do depends on the keys that their server owns. A replay may run under another hash ring, or in a
@@ -63,7 +62,7 @@ func (t *RingTracker) Reset() {
 func IsRing(c *engine.Change) bool { return c.Method == "" && len(c.Outside) > 0 }
 
 // ReadRing returns the keys that the server owned according to a record of the ring.
-func ReadRing(c *engine.Change) (owning.Keys, error) {
+func ReadRing(c *engine.Change) (engine.Keys, error) {
 	var record ringRecord
 	if err := json.Unmarshal(c.Outside, &record); err != nil {
 		return nil, fmt.Errorf("read the ring: %w", err)
@@ -71,7 +70,7 @@ func ReadRing(c *engine.Change) (owning.Keys, error) {
 	return pastKeys{record.Server, record.Layout.Table()}, nil
 }
 
-// pastKeys implements owning.Keys for a ring in the journal.
+// pastKeys implements engine.Keys for a ring in the journal.
 type pastKeys struct {
 	server string
 	table  manifest.Table

@@ -83,7 +83,6 @@ func cannotOpen(err error) error {
 	return &modelfile.Error{Text: "cannot open output file", Cause: err}
 }
 
-
 // CheckSpace is files.CheckSpace with the errors of model files.
 func CheckSpace(dir string, size int64) error {
 	switch err := files.CheckSpace(dir, size); {

@@ -19,12 +19,6 @@ import (
 // Tolerance is how far a stamp may be ahead without being corrected. It is more than synchronized clocks differ.
 const Tolerance = clock.Tolerance
 
-// Holder is an engine that stores stamps.
-type Holder interface {
-	// Stamps returns the engine's Corrector, which is always the same.
-	Stamps() *Corrector
-}
-
 // Data is an engine's access to its stamps. The model is locked during each call.
 type Data struct {
 	// All yields all stamps.

@@ -45,18 +45,6 @@ func ReadTimeout(cfg *config.Value) (timeout time.Duration, rest *config.Value, 
 var ErrUnknown = fmt.Errorf("%w: it has its label already, it is older than %s (an hour by default), there were too many later ones, "+
 	"or the server was restarted without a state directory", outcome.NoPrediction, Member)
 
-// Engine is an engine that has a store.
-type Engine interface {
-	// Waiting returns the store, which is always the same, or nil.
-	Waiting() *Store
-}
-
-// Resumer is an Engine that must know the entries which Open has found.
-type Resumer interface {
-	// Resume is called after Open, before any call.
-	Resume()
-}
-
 // Entry is a datum and its answer, as they are encoded.
 type Entry struct {
 	Data, Answer []byte

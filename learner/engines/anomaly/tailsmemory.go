@@ -21,7 +21,7 @@ func newTailsMemory(budget retention.Budget, log *slog.Logger) tailsMemory {
 	return tailsMemory{budget: budget, bytes: retention.DefaultBytes, log: log, known: make([]retention.Losses, len(budget))}
 }
 
-// Bound implements bounded.Engine. A full model refuses no call.
+// Bound implements engine.Bounded. A full model refuses no call.
 func (t *tailsEngine) Bound(bytes uint64) (overflow func() error) {
 	t.memory.bytes = bytes
 	t.memory.budget.SetBytes(bytes)

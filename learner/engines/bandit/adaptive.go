@@ -10,9 +10,9 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine/config"
 	"github.com/jubatus/jubatus-go/learner/engine/edition"
 	"github.com/jubatus/jubatus-go/learner/engine/finite"
+	"github.com/jubatus/jubatus-go/learner/engine/waiting"
 	"github.com/jubatus/jubatus-go/learner/features/fv"
 	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
-	"github.com/jubatus/jubatus-go/learner/engine/waiting"
 	"github.com/jubatus/jubatus-go/learner/kernels/mt19937"
 	"github.com/jubatus/jubatus-go/learner/vectors"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -163,13 +163,13 @@ func (a *adaptive) clear(c *engine.Call) error {
 	return err
 }
 
-// Waiting implements waiting.Engine.
+// Waiting implements engine.Predictor.
 func (a *adaptive) Waiting() *waiting.Store { return a.choices.store }
 
-// Resume implements waiting.Resumer.
+// Resume implements engine.Resumer.
 func (a *adaptive) Resume() { a.choices.resume() }
 
-// NewEpoch is called when the model has been replaced.
+// NewEpoch implements engine.EpochAware.
 func (a *adaptive) NewEpoch() {
 	a.choices.modelReplaced()
 	a.quality.Restart()

@@ -6,11 +6,11 @@ package classifier
 import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/engine/config"
+	"github.com/jubatus/jubatus-go/learner/engine/waiting"
 	"github.com/jubatus/jubatus-go/learner/features/columns"
 	"github.com/jubatus/jubatus-go/learner/features/fv"
 	"github.com/jubatus/jubatus-go/learner/feedback/calibration"
 	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
-	"github.com/jubatus/jubatus-go/learner/engine/waiting"
 	"github.com/jubatus/jubatus-go/learner/supervised/adaptive/neural"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked"
 	"github.com/jubatus/jubatus-go/learner/vectors"

@@ -2,8 +2,8 @@ package classifier
 
 import (
 	"github.com/jubatus/jubatus-go/learner/engine/config"
-	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
 	"github.com/jubatus/jubatus-go/learner/engine/waiting"
+	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 

@@ -145,7 +145,7 @@ func (c Classifier) learnLater(out, label, stored []byte, d *datum.Datum, v *fv.
 	return mpack.AppendBool(out, x.Right), nil
 }
 
-// NewEpoch is called when the model has been replaced.
+// NewEpoch implements engine.EpochAware.
 func (c Classifier) NewEpoch() { c.quality.answers().Restart() }
 
 var _ engine.Evaluated = Classifier{}

@@ -7,12 +7,11 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/engine/config"
 	"github.com/jubatus/jubatus-go/learner/engine/shared"
-	"github.com/jubatus/jubatus-go/learner/engine/typed"
+	"github.com/jubatus/jubatus-go/learner/engine/waiting"
 	"github.com/jubatus/jubatus-go/learner/features/columns"
 	"github.com/jubatus/jubatus-go/learner/features/unlearner"
 	"github.com/jubatus/jubatus-go/learner/feedback/calibration"
 	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
-	"github.com/jubatus/jubatus-go/learner/engine/waiting"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked/rows"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked/skew"
@@ -86,7 +85,7 @@ func newStacked(cfg *config.Value, evaluate bool, store *waiting.Store, env engi
 	return e, nil
 }
 
-// Waiting implements waiting.Engine.
+// Waiting implements engine.Predictor.
 func (e *stackedEngine) Waiting() *waiting.Store { return e.handlers.Pending }
 
 // Handlers implements engine.Engine.
@@ -146,15 +145,20 @@ func (e *stackedEngine) train(label []byte, row *rows.Row, s *stacked.Scratch, b
 	return nil
 }
 
-// NewBatch implements typed.Model.
-func (e *stackedEngine) NewBatch() typed.Batch {
-	return rows.NewBatch(e.handlers.Declarations, e.model.NewLookahead(), func(truth typed.Value, spare []byte) ([]byte, error) {
+// LearnBatch implements engine.BatchLearner.
+func (e *stackedEngine) LearnBatch(c *engine.Call, b engine.Batch) error {
+	return e.handlers.LearnBatch(c, &e.trainer, b)
+}
+
+// NewBatch implements engine.BatchLearner.
+func (e *stackedEngine) NewBatch() engine.Batch {
+	return rows.NewBatch(e.handlers.Declarations, e.model.NewLookahead(), func(truth engine.Target, spare []byte) ([]byte, error) {
 		return append(spare[:0], truth.Label...), nil
 	})
 }
 
 // answerAndLearn learns an example, and returns the label that had the highest score, if any.
-func (e *stackedEngine) answerAndLearn(label []byte, row *rows.Row, s *stacked.Scratch) (answer typed.Value, err error) {
+func (e *stackedEngine) answerAndLearn(label []byte, row *rows.Row, s *stacked.Scratch) (answer engine.Target, err error) {
 	if err := e.begin(label, row, s, true); err != nil {
 		return answer, err
 	}
@@ -315,7 +319,7 @@ func (e *stackedEngine) clear() (bool, error) {
 	return true, nil
 }
 
-// NewEpoch is called when the model has been replaced.
+// NewEpoch implements engine.EpochAware.
 func (e *stackedEngine) NewEpoch() { e.quality.Restart() }
 
 // Quality implements engine.Evaluated.
@@ -334,7 +338,7 @@ func (e *stackedEngine) Bound(bytes uint64) (overflow func() error) {
 // Describe implements skew.Describer.
 func (e *stackedEngine) Describe(column *skew.Examples) { e.model.Describe(column) }
 
-// Settle ends the training with a table. It needs exclusive access.
+// Settle implements engine.Settler.
 func (e *stackedEngine) Settle() { e.model.Settle() }
 
 // Status implements engine.Engine.

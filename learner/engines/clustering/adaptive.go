@@ -7,7 +7,6 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/engine/config"
 	"github.com/jubatus/jubatus-go/learner/engine/edition"
-	"github.com/jubatus/jubatus-go/learner/engine/fit"
 	"github.com/jubatus/jubatus-go/learner/engines/clustering/online"
 	"github.com/jubatus/jubatus-go/learner/features/fv"
 	"github.com/jubatus/jubatus-go/learner/vectors"
@@ -67,7 +66,7 @@ func (c adaptive) Handlers() map[string]engine.Handler {
 		"get_revision":              engine.Do0(func() (uint64, error) { return c.Model.local.Revision(), nil }),
 		"get_core_members":          engine.Append0(c.coreMembers(withDatum)),
 		"get_core_members_light":    engine.Append0(c.coreMembers(withID)),
-		"get_k_center":              c.handleCenters(),
+		"get_k_center":              engine.Append0(c.centers),
 		"get_nearest_cluster":       vectors.AskOne(ask, c.nearest(appendCluster)),
 		"get_nearest_center":        vectors.AskOne(ask, c.nearest(func(b []byte, i int, _ float64) []byte { return c.appendCenter(b, i) })),
 		"get_nearest_members":       vectors.AskOne(ask, c.nearest(c.members(withDatum))),
@@ -76,20 +75,12 @@ func (c adaptive) Handlers() map[string]engine.Handler {
 	}
 }
 
-// handleCenters returns the handler of get_k_center.
-func (c adaptive) handleCenters() engine.Handler {
-	centers := engine.Append0(c.centers)
-	return func(call *engine.Call) error {
-		if err := centers(call); err != nil {
-			return err
-		}
-
-		// The model is still locked.
-		if report := fit.From(call.Context); report != nil && c.Model.local.Len() > 1 {
-			report(c.Model.local.Silhouette())
-		}
-		return nil
+// Silhouette implements engine.Clusterer.
+func (c adaptive) Silhouette() (mean float64, ok bool) {
+	if c.Model.local.Len() < 2 {
+		return 0, false
 	}
+	return c.Model.local.Silhouette(), true
 }
 
 // arrivals are the points of one call of push.

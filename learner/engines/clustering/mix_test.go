@@ -209,7 +209,7 @@ func TestNothingIsLost(t *testing.T) {
 
 // halves assigns each key to one of two servers.
 type halves struct {
-	engine.Peers
+	engine.Alone
 	half int
 }
 

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/engine/owning"
 )
 
 // Every server shares its points as a set with a name. The original and release e1f43a6 use the
@@ -34,12 +33,13 @@ type names struct {
 // continues with that in the checkpoint.
 func (m *model) names() names {
 	n := m.loaded
-	if id := owning.ServerID(m.env.Peers); id != "" {
-		n = n.renamed(idPrefix + id)
-	} else if _, tool := m.env.Peers.(engine.Alone); m.env.Peers != nil && !tool {
-		n = n.renamed("")
+	if _, tool := m.env.Peers.(engine.Alone); m.env.Peers == nil || tool {
+		return n
 	}
-	return n
+	if id := m.env.Peers.ServerID(); id != "" {
+		return n.renamed(idPrefix + id)
+	}
+	return n.renamed("")
 }
 
 // renamed returns the names after another server has taken over the points.

@@ -8,7 +8,6 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/spread"
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/engine/owning"
 	"github.com/jubatus/jubatus-go/learner/engine/stamps"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -56,7 +55,7 @@ func (m *member) getRecords(c *engine.Call) error {
 	}
 
 	p := m.ownPage(c, from)
-	p.server = owning.ServerID(m.env.Peers)
+	p.server = m.env.Peers.ServerID()
 	c.Out = mpack.AppendRaw(c.Out, p.append(nil))
 	return nil
 }
@@ -127,7 +126,7 @@ func (m *member) stamp(c *engine.Call, list ...record) []record {
 }
 
 func (m *member) write(c *engine.Call, r record) error {
-	if owning.Direct(m.env.Peers, c) {
+	if m.env.Peers.Direct(c.Name) {
 		return m.replicate(c, m.stamp(c, r))
 	}
 	m.put(c, m.stamp(c, r), nil) // the proxy calls the other server
@@ -146,7 +145,7 @@ func (m *member) change(c *engine.Call, decide func(g *network) (record, error))
 	c.RLock()
 	repeated := m.own.stored(r.key()).changed >= r.changed
 	c.Unlock()
-	if !r.tombstone() || repeated || owning.Direct(m.env.Peers, c) {
+	if !r.tombstone() || repeated || m.env.Peers.Direct(c.Name) {
 		return err
 	}
 	m.put(c, []record{r}, nil) // the other server has executed the proxy's call first
@@ -216,7 +215,7 @@ func (m *member) replicate(c *engine.Call, list []record) error {
 		}
 	}
 	running := len(candidates[0])
-	machines := owning.Machines(m.env.Peers, candidates[0]...)
+	machines := engine.Machines(m.env.Peers, candidates[0]...)
 
 	holders := make([][]engine.Peer, len(list))
 	var failure error
@@ -244,7 +243,7 @@ func (m *member) replicate(c *engine.Call, list []record) error {
 			}
 		}
 
-		separate := machines == 0 || enoughCopies(owning.Machines(m.env.Peers, holders[i]...), machines)
+		separate := machines == 0 || enoughCopies(engine.Machines(m.env.Peers, holders[i]...), machines)
 		if !separate || !enoughCopies(len(holders[i]), running) {
 			return errors.Join(errUnconfirmed, failure)
 		}
@@ -260,7 +259,7 @@ func (m *member) nextHolders(holders, candidates []engine.Peer) []engine.Peer {
 	}
 
 	all := slices.Concat(holders, candidates)
-	spread.ByMachine(all, func(p engine.Peer) string { return owning.Machine(m.env.Peers, p) })
+	spread.ByMachine(all, func(p engine.Peer) string { return m.env.Peers.Machine(p) })
 	return all[len(holders):min(replicas, len(all))]
 }
 

@@ -9,7 +9,6 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/engine/owning"
 	"github.com/jubatus/jubatus-go/rpc/service"
 )
 
@@ -77,7 +76,7 @@ func (m *member) refresh(c *engine.Call) (err error) {
 		x.reset()
 	}
 	var others []engine.Peer
-	if owning.Members(m.env.Peers) != 1 { // the only server also answers without the coordination service
+	if m.env.Peers.Members() != 1 { // the only server also answers without the coordination service
 		if others, err = m.peers.inOrder(c.Context, "0"); err != nil {
 			return err
 		}
@@ -98,7 +97,7 @@ func (m *member) fetchAll(c *engine.Call, others []engine.Peer) error {
 	if _, err := m.fetch(c, self); err != nil {
 		return err
 	}
-	running, members := 1+len(others), owning.Members(m.env.Peers)
+	running, members := 1+len(others), m.env.Peers.Members()
 	answered := []engine.Peer{self}
 	var answeredIDs []string // of the other servers, as in the roster
 	enough := func() bool {
@@ -106,9 +105,9 @@ func (m *member) fetchAll(c *engine.Call, others []engine.Peer) error {
 			return true
 		}
 
-		machines := owning.Machines(m.env.Peers, answered...)
+		machines := engine.Machines(m.env.Peers, answered...)
 		quorum := enoughAnswers(len(answered), running, members) || enoughMachines(machines, len(answered) == running)
-		return quorum && owning.Covered(m.env.Peers, answeredIDs)
+		return quorum && m.env.Peers.Covered(answeredIDs)
 	}
 	var failure error
 	for left := slices.Clone(others); len(left) > 0; {
@@ -179,7 +178,7 @@ func (m *member) page(c *engine.Call, from engine.Peer, at cursor) (page, error)
 		return page{}, err
 	}
 
-	id, listed := owning.Identify(m.env.Peers, from, p.server)
+	id, listed := m.env.Peers.Identify(from, p.server)
 	if !listed {
 		return page{}, fmt.Errorf("%s: the server at this address has not joined yet", from.Addr)
 	}

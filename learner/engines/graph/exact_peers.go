@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/engine/owning"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -62,8 +61,8 @@ func (p *peerClient) mayHang(peer engine.Peer, all []engine.Peer) bool {
 			return false
 		}
 
-		machine := owning.Machine(p.Peers, other)
-		return other == peer || machine != "" && machine == owning.Machine(p.Peers, peer)
+		machine := p.Machine(other)
+		return other == peer || machine != "" && machine == p.Machine(peer)
 	})
 }
 

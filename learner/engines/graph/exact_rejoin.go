@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/engine/owning"
 )
 
 // Rejoin implements engine.Rejoiner. It restores two copies of all records: this server collects
@@ -16,7 +15,7 @@ func (m *member) Rejoin(c *engine.Call) error {
 		return err
 	}
 	others.Each(func(o *engine.Other[[]record]) error { return m.collect(c, o) })
-	if ring := owning.Recorded(m.env.Peers); ring != nil && ring.Releasing(c.Context) && others.Err() == nil {
+	if engine.Recorded(m.env.Peers) && m.env.Peers.Releasing(c.Context) && others.Err() == nil {
 		return m.releaseStrays(c, others)
 	}
 	return others.Err()

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/engine/owning"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -154,7 +153,7 @@ func (s *store) read(d *mpack.Decoder) {
 
 // hasEpochs reports whether servers set aside what they have from before a clear or load. A removal
 // of everything would then only hit the nodes of servers that have entered the epoch earlier.
-func (g *Graph) hasEpochs() bool { return owning.Recorded(g.peers) != nil }
+func (g *Graph) hasEpochs() bool { return engine.Recorded(g.peers) }
 
 // renew sets the time of all nodes and edges of a loaded model, which replaces
 // everything that is older.

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/engine/owning"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -50,8 +49,8 @@ func (g *Graph) Rejoin(c *engine.Call) error {
 		return others.Err()
 	}
 	releases := x.begin()
-	if ring := owning.Recorded(g.peers); ring != nil {
-		releases = ring.Releasing(c.Context)
+	if engine.Recorded(g.peers) {
+		releases = g.peers.Releasing(c.Context)
 	}
 	x.applyRemovals()
 	others.Each(x.sendRemovals)

@@ -9,8 +9,8 @@ import (
 
 // This file lets package stamps correct the times of changes in a cluster.
 
-// Stamps implements stamps.Holder.
-func (g *Graph) Stamps() *stamps.Corrector { return g.stamps }
+// Stamps implements engine.Stamped.
+func (g *Graph) Stamps() engine.StampCorrector { return g.stamps }
 
 func (g *Graph) newCorrector() *stamps.Corrector {
 	return stamps.NewCorrector(g.now, stamps.Data{
@@ -96,8 +96,8 @@ func (g *Graph) noteParcel(c *engine.Call, p parcel) {
 	g.stamps.Note(c, latest, g.now())
 }
 
-// Stamps implements stamps.Holder.
-func (m *member) Stamps() *stamps.Corrector { return m.stamps }
+// Stamps implements engine.Stamped.
+func (m *member) Stamps() engine.StampCorrector { return m.stamps }
 
 func (m *member) newCorrector() *stamps.Corrector {
 	return stamps.NewCorrector(m.env.Now, stamps.Data{

@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/engine/owning"
 	"github.com/jubatus/jubatus-go/rpc/outcome"
 )
 
@@ -17,7 +16,7 @@ import (
 // such servers, and none can be reached either. Without a third machine, another server on the failed owner's may take it.
 func (g *Graph) copyToStandIn(c *engine.Call, key []byte, id uint64, owners []engine.Peer, failed engine.Peer, cause error) error {
 	holds := slices.ContainsFunc(owners, func(o engine.Peer) bool { return o.Self })
-	if !holds || owning.Recorded(g.peers) == nil {
+	if !holds || !engine.Recorded(g.peers) {
 		return nil
 	}
 	all, err := g.peers.Owners(c.Context, key, math.MaxInt)
@@ -62,8 +61,8 @@ func (g *Graph) copyToStandIn(c *engine.Call, key []byte, id uint64, owners []en
 // standIns returns the servers on machines without an owner, and those that share the machine of another owner than this server.
 func (g *Graph) standIns(all, owners []engine.Peer) (elsewhere, besideFailed []engine.Peer) {
 	for _, server := range all {
-		machine := owning.Machine(g.peers, server)
-		i := slices.IndexFunc(owners, func(o engine.Peer) bool { return owning.Machine(g.peers, o) == machine })
+		machine := g.peers.Machine(server)
+		i := slices.IndexFunc(owners, func(o engine.Peer) bool { return g.peers.Machine(o) == machine })
 		switch {
 		case i < 0:
 			elsewhere = append(elsewhere, server)

@@ -5,7 +5,6 @@ import (
 	"math"
 
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/engine/bounded"
 	"github.com/jubatus/jubatus-go/learner/engines/recommender/timeline"
 )
 
@@ -21,7 +20,7 @@ func (r Recommender) Bound(bytes uint64) (overflow func() error) {
 	r.Model.users.limit = bytes
 	return func() error {
 		if !r.Model.users.timed() {
-			return bounded.ErrUnbounded
+			return engine.ErrUnbounded
 		}
 		return nil
 	}

@@ -7,7 +7,6 @@ import (
 
 	"github.com/jubatus/jubatus-go/integration/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/engine/bounded"
 )
 
 const timelineConfig = `{"edition": 3, "method": "items", "parameter": {"timeline": true}}`
@@ -53,7 +52,7 @@ func TestAModelWithoutATimelineKeepsItsScaleAndUsers(t *testing.T) {
 	if stored, _ := e.Coverage(); stored != 699 {
 		t.Errorf("%d of 699 users are left", stored)
 	}
-	if err := overflow(); !errors.Is(err, bounded.ErrUnbounded) {
+	if err := overflow(); !errors.Is(err, engine.ErrUnbounded) {
 		t.Errorf("the model does not leave the limit to its node: %v", err)
 	}
 

@@ -3,8 +3,8 @@ package regression
 import (
 	"github.com/jubatus/jubatus-go/learner/engine/config"
 	"github.com/jubatus/jubatus-go/learner/engine/finite"
-	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
 	"github.com/jubatus/jubatus-go/learner/engine/waiting"
+	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 

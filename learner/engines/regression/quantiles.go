@@ -4,7 +4,6 @@ import (
 	"cmp"
 
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/engine/typed"
 	"github.com/jubatus/jubatus-go/learner/feedback/calibration"
 	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked"
@@ -49,7 +48,7 @@ func (e *stackedEngine) estimateQuantiles(call *engine.Call) error {
 	})(call)
 }
 
-// Test implements typed.Tester.
-func (e *stackedEngine) Test(pairs []typed.Pair) typed.Coverage {
+// Test implements engine.Tester.
+func (e *stackedEngine) Test(pairs []engine.Pair) engine.Coverage {
 	return e.errors.Test(pairs)
 }

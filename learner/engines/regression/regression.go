@@ -9,11 +9,11 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/engine/config"
 	"github.com/jubatus/jubatus-go/learner/engine/finite"
+	"github.com/jubatus/jubatus-go/learner/engine/waiting"
 	"github.com/jubatus/jubatus-go/learner/features/columns"
 	"github.com/jubatus/jubatus-go/learner/features/fv"
 	"github.com/jubatus/jubatus-go/learner/feedback/calibration"
 	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
-	"github.com/jubatus/jubatus-go/learner/engine/waiting"
 	"github.com/jubatus/jubatus-go/learner/supervised/adaptive/neural"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked"
 	"github.com/jubatus/jubatus-go/learner/vectors"
@@ -209,7 +209,7 @@ func (e Regression) clear(call *engine.Call) error {
 	return nil
 }
 
-// NewEpoch is called when the model has been replaced.
+// NewEpoch implements engine.EpochAware.
 func (e Regression) NewEpoch() { e.quality.Restart() }
 
 var _ engine.Evaluated = Regression{}

@@ -8,11 +8,10 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/engine/config"
 	"github.com/jubatus/jubatus-go/learner/engine/finite"
-	"github.com/jubatus/jubatus-go/learner/engine/typed"
+	"github.com/jubatus/jubatus-go/learner/engine/waiting"
 	"github.com/jubatus/jubatus-go/learner/features/columns"
 	"github.com/jubatus/jubatus-go/learner/feedback/calibration"
 	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
-	"github.com/jubatus/jubatus-go/learner/engine/waiting"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked/rows"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked/skew"
@@ -54,7 +53,7 @@ func newStacked(cfg *config.Value, evaluate bool, store *waiting.Store, env engi
 	return e, nil
 }
 
-// Waiting implements waiting.Engine.
+// Waiting implements engine.Predictor.
 func (e *stackedEngine) Waiting() *waiting.Store { return e.handlers.Pending }
 
 // Handlers implements engine.Engine.
@@ -93,19 +92,24 @@ func (e *stackedEngine) train(target float64, row *rows.Row, s *stacked.Scratch,
 	return nil
 }
 
-// NewBatch implements typed.Model.
-func (e *stackedEngine) NewBatch() typed.Batch {
-	return rows.NewBatch(e.handlers.Declarations, e.model.NewLookahead(), func(truth typed.Value, _ float64) (float64, error) {
+// LearnBatch implements engine.BatchLearner.
+func (e *stackedEngine) LearnBatch(c *engine.Call, b engine.Batch) error {
+	return e.handlers.LearnBatch(c, &e.trainer, b)
+}
+
+// NewBatch implements engine.BatchLearner.
+func (e *stackedEngine) NewBatch() engine.Batch {
+	return rows.NewBatch(e.handlers.Declarations, e.model.NewLookahead(), func(truth engine.Target, _ float64) (float64, error) {
 		return truth.Number, finite.Check("the target", truth.Number)
 	})
 }
 
 // answerAndLearn learns an example, and returns the estimate from before that.
-func (e *stackedEngine) answerAndLearn(target float64, row *rows.Row, s *stacked.Scratch) (typed.Value, error) {
+func (e *stackedEngine) answerAndLearn(target float64, row *rows.Row, s *stacked.Scratch) (engine.Target, error) {
 	if err := e.model.Begin(row, s, true); err != nil {
-		return typed.Value{}, err
+		return engine.Target{}, err
 	}
-	answer := typed.Value{Number: s.Scores[0]}
+	answer := engine.Target{Number: s.Scores[0]}
 	e.remember(target, e.answer(s))
 	e.model.LearnValue(row, s, target)
 	return answer, nil
@@ -206,7 +210,7 @@ func (e *stackedEngine) clear() (bool, error) {
 	return true, nil
 }
 
-// NewEpoch is called when the model has been replaced.
+// NewEpoch implements engine.EpochAware.
 func (e *stackedEngine) NewEpoch() { e.quality.Restart() }
 
 // Quality implements engine.Evaluated.
@@ -222,7 +226,7 @@ func (e *stackedEngine) Bound(bytes uint64) (overflow func() error) {
 // Describe implements skew.Describer.
 func (e *stackedEngine) Describe(column *skew.Examples) { e.model.Describe(column) }
 
-// Settle ends the training with a table. It needs exclusive access.
+// Settle implements engine.Settler.
 func (e *stackedEngine) Settle() { e.model.Settle() }
 
 // Status implements engine.Engine.

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/engine/owning"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -57,15 +56,14 @@ type collection struct {
 
 // Collect implements engine.Collector.
 func (s *perKey) Collect(c *engine.Call) error {
-	ring := owning.Doubled(s.env.Peers)
-	if ring == nil {
+	if !engine.Doubled(s.env.Peers) {
 		return nil
 	}
 	others, err := engine.NewOthers[digests](c.Context, s.env.Peers)
 	if err != nil {
 		return err
 	}
-	x := collection{perKey: s, call: c, others: others, releasing: ring.Releasing(c.Context)}
+	x := collection{perKey: s, call: c, others: others, releasing: s.env.Peers.Releasing(c.Context)}
 	c.RLock()
 	x.epoch, x.mostKeys = s.epoch(), len(s.windows)+len(s.removals.byKey)
 	unmarked := !s.hasCopies && !s.Empty()

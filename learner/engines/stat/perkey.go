@@ -9,7 +9,6 @@ import (
 
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/engine/config"
-	"github.com/jubatus/jubatus-go/learner/engine/owning"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 	"github.com/jubatus/jubatus-go/rpc/outcome"
 	"github.com/jubatus/jubatus-go/rpc/wire/updateid"
@@ -34,7 +33,7 @@ type perKey struct {
 	// refused counts the calls of push beyond maxKeys since the start.
 	refused uint64
 
-	// shareName is that of the last owning.Share by which a diff was made, and shareNumber counts the changes of it.
+	// shareName is that of the last engine.Share by which a diff was made, and shareNumber counts the changes of it.
 	shareName   string
 	shareNumber uint64
 }
@@ -130,7 +129,7 @@ func (s *perKey) push(c *engine.Call) error {
 func (s *perKey) tagOf(c *engine.Call, method string, declared []byte) (tag updateid.Tag, tagged bool) {
 	surplus := c.Args.Rest()
 	tag, tagged = updateid.Read(surplus)
-	if tagged || c.Replaying() || owning.Doubled(s.env.Peers) == nil {
+	if tagged || c.Replaying() || !engine.Doubled(s.env.Peers) {
 		return tag, tagged
 	}
 
@@ -207,12 +206,11 @@ func (s *perKey) spread() spread { return s.spreadOf(func(string, *series) bool 
 
 // spreadForDiff returns the spread of the keys that this server contributes to a MIX. Only one of a key's owners does.
 func (s *perKey) spreadForDiff() spread {
-	ring := owning.Doubled(s.env.Peers)
-	if ring == nil {
+	if !engine.Doubled(s.env.Peers) {
 		return s.spread()
 	}
 
-	share := ring.Share()
+	share := s.env.Peers.Share()
 	if share.Name != s.shareName {
 		s.shareName = share.Name
 		s.shareNumber++

@@ -111,19 +111,13 @@ func (s *perKey) errWindowSize(key string, values int) error {
 	return fmt.Errorf("the key %.100q has %d values, but window_size is %d", key, values, s.size)
 }
 
-// strayFinder is an optional interface of the engine.Peers of an engine that combines models.
-type strayFinder interface {
-	// Strays reports whether Owns selects the keys of which the present model's server was not the first owner.
-	Strays() bool
-}
-
 // combine adds the keys of another server's model of which this server is the first owner. Their second owner collects
 // them from here.
 func (s *perKey) combine(other *perKey) {
 	s.hasCopies = s.hasCopies || other.hasCopies
 
 	// If keys had one owner, no client has seen the values that other servers had of them.
-	if finder, ok := s.env.Peers.(strayFinder); ok && finder.Strays() && !s.hasCopies {
+	if s.env.Peers != nil && s.env.Peers.Strays() && !s.hasCopies {
 		return
 	}
 

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/engine/typed"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 	"github.com/jubatus/jubatus-go/rpc/outcome"
 )
@@ -160,9 +159,9 @@ func TestTest(t *testing.T) {
 	for rows, want := range map[int]struct{ ranges, pairs int }{150: {150, 650}, 1000: {1000 - fewestPairs, 1000}} {
 		var e Errors
 		observe(&e, 0, 500)
-		var test []typed.Pair
+		var test []engine.Pair
 		for _, p := range noisy(1, rows) {
-			test = append(test, typed.Pair(p))
+			test = append(test, engine.Pair(p))
 		}
 		c := e.Test(test)
 		if share := float64(c.Right) / float64(c.Ranges); c.Ranges != want.ranges || len(e.pairs) != want.pairs || share < 0.8 || share == 1 {

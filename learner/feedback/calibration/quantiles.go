@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/jubatus/jubatus-go/learner/engine/typed"
+	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 	"github.com/jubatus/jubatus-go/rpc/outcome"
 )
@@ -172,7 +172,7 @@ func (e *Errors) SampledRange(estimate float64, now func() time.Time) Range {
 
 // Test adds the pairs of a test, and checks each against the range that it had before. If they are enough, they replace the
 // others: rows that are learned in random order have smaller errors than later rows do.
-func (e *Errors) Test(pairs []typed.Pair) (c typed.Coverage) {
+func (e *Errors) Test(pairs []engine.Pair) (c engine.Coverage) {
 	if len(pairs) >= neighbors {
 		e.Clear()
 	}

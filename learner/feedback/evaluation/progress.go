@@ -11,8 +11,6 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/wire/optional"
 )
 
-
-
 // ErrOff is the error of get_evaluation if evaluation is off.
 var ErrOff error = outcome.NotEvaluated
 

@@ -15,4 +15,3 @@ func Read(cfg *config.Value) (on bool, rest *config.Value, err error) {
 	}
 	return on || !given, cfg.Without(Member), nil
 }
-

@@ -7,7 +7,6 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/engine/config"
 	"github.com/jubatus/jubatus-go/learner/engine/edition"
-	"github.com/jubatus/jubatus-go/learner/engine/owning"
 	"github.com/jubatus/jubatus-go/learner/features/fv"
 	"github.com/jubatus/jubatus-go/learner/features/unlearner"
 	"github.com/jubatus/jubatus-go/learner/search/exact"
@@ -59,7 +58,7 @@ func NewEdition(e edition.Edition, name string, parameter *config.Value, path st
 	if settings.ParameterOnly() && name != "nearest_neighbor_recommender" {
 		return nil, config.Invalid("unlearner_parameter is set but unlearner is not found")
 	}
-	x := &Index{originals: rowstore.New(), env: env, keys: owning.Present(env.Peers)}
+	x := &Index{originals: rowstore.New(), env: env, keys: engine.PresentKeys(env.Peers)}
 	if env.Peers != nil {
 		x.stamps = x.newCorrector()
 	}

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/engine/owning"
 	"github.com/jubatus/jubatus-go/learner/features/fv"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -39,10 +38,10 @@ func (h *OwnedRows) AddHandlers(to map[string]engine.Handler) map[string]engine.
 	return to
 }
 
-// AssumeKeys implements owning.Dependent.
-func (h *OwnedRows) AssumeKeys(past owning.Keys) {
+// AssumeKeys implements engine.RingDependent.
+func (h *OwnedRows) AssumeKeys(past engine.Keys) {
 	if past == nil {
-		past = owning.Present(h.index.env.Peers)
+		past = engine.PresentKeys(h.index.env.Peers)
 	}
 	h.index.keys = past
 }
@@ -54,7 +53,7 @@ func (h *OwnedRows) KeepOwn() (restore func()) {
 	return func() {
 		var v fv.Vector
 		own.SetTime(0)
-		adopts := owning.Recorded(x.env.Peers) == nil
+		adopts := !engine.Recorded(x.env.Peers)
 		for id := range x.originals.IDs {
 			_, has := own.Row([]byte(id))
 			if _, removed := own.Times([]byte(id)); adopts && !has && removed == 0 {
@@ -144,7 +143,7 @@ func (h *OwnedRows) offers(id []byte) bool {
 	}
 	times, _ := x.originals.Times(id)
 	_, exists := x.Rows.Find(id)
-	return exists && (len(times) > 0 || owning.Recorded(x.env.Peers) != nil) || (exists || x.unlearner == nil) && x.env.Owns(id, copies)
+	return exists && (len(times) > 0 || engine.Recorded(x.env.Peers)) || (exists || x.unlearner == nil) && x.env.Owns(id, copies)
 }
 
 // get returns copies of rows. It can leave out some at the end.

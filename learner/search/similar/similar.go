@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/engine/owning"
 	"github.com/jubatus/jubatus-go/learner/engine/stamps"
 	"github.com/jubatus/jubatus-go/learner/features/fv"
 	"github.com/jubatus/jubatus-go/learner/features/unlearner"
@@ -87,7 +86,7 @@ type Index struct {
 	originals    *rowstore.Store
 	unlearner    unlearner.Unlearner // nil for none
 	env          engine.Env
-	keys         owning.Keys       // that this server owns; during a replay, those that it owned when the change was made
+	keys         engine.Keys       // that this server owns; during a replay, those that it owned when the change was made
 	stamps       *stamps.Corrector // nil unless the server is in a cluster
 
 	// nearestTo ranks rows by the stored data of a row. If it is nil, the
@@ -110,17 +109,13 @@ type originalsPart struct {
 	*rowstore.Store
 	env  engine.Env
 	rows Rows
-	keys *owning.Keys // points to Index.keys
+	keys *engine.Keys // points to Index.keys
 }
-
-// strayFinder is the engine.Peers of a combined model. Strays reports whether Owns selects the
-// copies that servers have kept of other servers' rows, which come last.
-type strayFinder interface{ Strays() bool }
 
 // outdated reports whether a copy of a row must stay out of a combined model: a server that does
 // not own the row misses its updates and its removal.
 func (p originalsPart) outdated(id []byte) bool {
-	if f, ok := p.env.Peers.(strayFinder); !ok || !f.Strays() {
+	if p.env.Peers == nil || !p.env.Peers.Strays() {
 		return false
 	}
 	_, known := p.Row(id)

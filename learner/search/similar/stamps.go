@@ -6,8 +6,8 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// Stamps implements stamps.Holder.
-func (h *OwnedRows) Stamps() *stamps.Corrector { return h.index.stamps }
+// Stamps implements engine.Stamped.
+func (h *OwnedRows) Stamps() engine.StampCorrector { return h.index.stamps }
 
 // newCorrector returns the corrector of the times at which values were set and rows were removed.
 func (x *Index) newCorrector() *stamps.Corrector {

@@ -31,7 +31,7 @@ func (r *run) save(ctx context.Context, p *report.Report, t *training.Candidate)
 	}
 
 	id := idOf(t) + ratings.IDSuffix(r.ratings.User)
-	return t.Model.Export(ctx, id, func(head, model []byte) error {
+	return t.Model.Local.Export(ctx, id, func(head, model []byte) error {
 		if err := saves.CheckSpace(filepath.Dir(r.prefix), int64(len(model))); err != nil {
 			return modelfile.Detailed(err)
 		}
@@ -52,7 +52,7 @@ func (r *run) showClusters(ctx context.Context, p *report.Report, t *training.Ca
 	}
 	defer f.Discard()
 
-	err = t.Model.Export(ctx, modelID, func(head, model []byte) error {
+	err = t.Model.Local.Export(ctx, modelID, func(head, model []byte) error {
 		_, err := f.Write(slices.Concat(head, model))
 		return err
 	})

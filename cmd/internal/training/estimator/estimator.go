@@ -15,13 +15,13 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/cli/retry"
 	"github.com/jubatus/jubatus-go/cmd/internal/training/examples"
 	"github.com/jubatus/jubatus-go/internal/cell"
+	"github.com/jubatus/jubatus-go/learner"
 	"github.com/jubatus/jubatus-go/learner/disk/durable"
 	"github.com/jubatus/jubatus-go/learner/disk/modelfile"
 	"github.com/jubatus/jubatus-go/learner/disk/newmodel"
 	"github.com/jubatus/jubatus-go/learner/embedded"
+	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/engine/config"
-	"github.com/jubatus/jubatus-go/learner/engine/export"
-	"github.com/jubatus/jubatus-go/learner/engine/typed"
 	"github.com/jubatus/jubatus-go/rpc/client"
 	"github.com/jubatus/jubatus-go/rpc/outcome"
 	"github.com/jubatus/jubatus-go/rpc/wire/optional"
@@ -60,6 +60,9 @@ type Model struct {
 	sent    tally
 	times   map[string]*time.Location // the zones of the keys in which an anomaly detector looks for gaps; set by Knowledge
 
+	// Local is nil unless the model is in this process.
+	Local *learner.Local
+
 	Scoring Scoring
 	Top     int       // how many neighbors, or best labels, an Answer has
 	Chosen  []string  // the labels whose scores an Answer has, whatever their ranks
@@ -71,9 +74,9 @@ type Model struct {
 	// Predicts is whether Prepare works. It does if the model is in this process and has the recommended method from
 	// edition 2 on, which evaluates all examples.
 	Predicts  bool
-	predicted []Answer      // the answers so far, during learnEncoded
-	spare     []byte        // memory for the calls of learnEncoded
-	released  []typed.Batch // memory for Prepare
+	predicted []Answer       // the answers so far, during learnEncoded
+	spare     []byte         // memory for the calls of learnEncoded
+	released  []engine.Batch // memory for Prepare
 }
 
 // Open creates a model in this process, with a configuration of which k is the knowledge.
@@ -90,7 +93,9 @@ func open(options embedded.Config, k *examples.Knowledge) (m *Model, err error) 
 			}
 		}
 	}
-	m.Client, err = embedded.Open(options)
+	if m.Client, err = embedded.Open(options); err == nil {
+		m.Local = m.Transport().(*learner.Local)
+	}
 	return m, err
 }
 
@@ -159,14 +164,6 @@ func Dial(ctx context.Context, addr, name string, patience retry.Policy, options
 		return nil, err
 	}
 	return m, nil
-}
-
-// Export calls write with the two parts of the file of a model in this process. The file has an id.
-func (m *Model) Export(ctx context.Context, id string, write func(head, model []byte) error) error {
-	var writeErr error
-	ctx = export.With(ctx, func(head, model []byte) { writeErr = write(head, model) })
-	_, err := m.Classifier("").Save(ctx, id) // which all types have
-	return cmp.Or(err, writeErr)
 }
 
 // columns returns those of the model, if it knows their kinds. One that does not either

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/training/examples"
-	"github.com/jubatus/jubatus-go/learner/engine/typed"
+	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/vectors"
 )
 
@@ -15,7 +15,7 @@ import (
 type Prepared struct {
 	model    *Model
 	examples []examples.Example
-	rows     typed.Batch // nil if the model gets the encoded examples
+	rows     engine.Batch // nil if the model gets the encoded examples
 }
 
 // Prepare types some examples, if the model takes typed rows. It may run while the model learns an
@@ -28,7 +28,7 @@ func (m *Model) Prepare(batch []examples.Example) Prepared {
 
 	for i := range batch {
 		x := &batch[i]
-		if p.rows.Add(typed.Value{Label: x.Label, Number: x.Value}, x.Datum[:cap(x.Datum)]) != nil {
+		if p.rows.Add(engine.Target{Label: x.Label, Number: x.Value}, x.Datum[:cap(x.Datum)]) != nil {
 			// The model refuses the encoded example, too. That gives the error in its turn, and as a server words it.
 			return Prepared{model: m, examples: batch}
 		}
@@ -37,17 +37,14 @@ func (m *Model) Prepare(batch []examples.Example) Prepared {
 }
 
 // emptyRows returns a batch for typed rows, or nil if the model takes none.
-func (m *Model) emptyRows() typed.Batch {
+func (m *Model) emptyRows() engine.Batch {
 	if last := len(m.released) - 1; last >= 0 {
 		rows := m.released[last]
 		m.released = m.released[:last]
 		rows.Reset()
 		return rows
 	}
-	if local, ok := m.Transport().(typed.Model); ok {
-		return local.NewBatch()
-	}
-	return nil
+	return m.Local.NewBatch()
 }
 
 // Release lets a later batch reuse the memory of this one.
@@ -65,8 +62,7 @@ func (p Prepared) LearnAndAnswer(ctx context.Context) ([]Answer, error) {
 		return m.learnEncoded(ctx, p.examples)
 	}
 
-	method, params := m.learning(nil, nil)
-	if _, err := m.Transport().Call(typed.With(ctx, p.rows), method, params, false); err != nil {
+	if err := m.Local.LearnBatch(ctx, p.rows); err != nil {
 		return nil, err
 	}
 	answers := make([]Answer, len(p.examples))

@@ -16,7 +16,6 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/training/examples"
 	"github.com/jubatus/jubatus-go/cmd/internal/training/score"
 	"github.com/jubatus/jubatus-go/internal/cell"
-	"github.com/jubatus/jubatus-go/learner/engine/fit"
 	"github.com/jubatus/jubatus-go/rpc/client"
 )
 
@@ -48,8 +47,10 @@ func (p *Report) ShowClusters(ctx context.Context, path string) error {
 		places[column.Name], times[column.Name] = i-len(p.Columns), column.Use == examples.AsTime
 	}
 	p.Clusters = summarize(members, times)
-	measuring := fit.With(ctx, func(silhouette float64) { p.Silhouette = &silhouette })
-	centers, _ := m.Clustering("").GetKCenter(measuring) // dbscan has none
+	centers, _ := m.Clustering("").GetKCenter(ctx) // dbscan has none
+	if silhouette, ok := m.Local.Silhouette(); ok {
+		p.Silhouette = &silhouette
+	}
 	for i, center := range centers {
 		for key, value := range center {
 			if words, ok := value.(string); ok {

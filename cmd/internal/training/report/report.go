@@ -32,7 +32,7 @@ type Report struct {
 	Interrupted bool       `json:"interrupted,omitempty"`
 	Anomalies   *anomalies `json:"anomalies,omitempty"`
 	Clusters    []cluster  `json:"clusters,omitempty"`
-	Silhouette  *float64   `json:"silhouette,omitempty"` // of the clusters; see fit.Receiver
+	Silhouette  *float64   `json:"silhouette,omitempty"` // of the clusters; see engine.Clusterer
 	Ranking     *ranking   `json:"ranking,omitempty"`
 	Stored      int        `json:"stored,omitempty"` // the rows that a nearest neighbor model has learned
 

@@ -7,8 +7,8 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/cell"
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
 	"github.com/jubatus/jubatus-go/learner/engine/waiting"
+	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
 	"github.com/jubatus/jubatus-go/rpc/datum"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 	"github.com/jubatus/jubatus-go/rpc/wire/attemptid"

@@ -4,7 +4,6 @@ import (
 	"iter"
 
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/engine/typed"
 	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 	"github.com/jubatus/jubatus-go/rpc/wire/optional"
@@ -15,7 +14,7 @@ type Trainer[H, S any] struct {
 	// Learn learns an example (exclusive lock). It first evaluates it, unless it is batched.
 	Learn func(head H, row *Row, s *S, batched bool) error
 	// AnswerAndLearn learns an example of a typed batch, and returns the answer from before that (exclusive lock).
-	AnswerAndLearn func(head H, row *Row, s *S) (typed.Value, error)
+	AnswerAndLearn func(head H, row *Row, s *S) (engine.Target, error)
 	// Preview answers an example for the evaluation of its batch (shared lock).
 	Preview func(b *evaluation.Batch, head H, row *Row, s *S)
 	// Note receives the notes of a batch after its examples are learned, also in a replay (exclusive lock).
@@ -37,10 +36,6 @@ type Trainer[H, S any] struct {
 // The journal gets the examples in the order in which they are learned, so a replay does not shuffle them.
 func (h *Handlers[H, S]) Train(t Trainer[H, S]) engine.Handler {
 	return h.handle(func(call *engine.Call, b *batch[H, S]) (err error) {
-		if rows, ok := typed.From(call.Context).(*typedBatch[H]); ok {
-			return h.learnTyped(call, &t, rows, &b.scratch)
-		}
-
 		c := training[H, S]{handlers: h, model: &t, call: call, batch: b}
 		oneByOne := t.OneByOne || call.Replaying() || optional.OneByOne(call.Args, call.N)
 		if c.length, err = call.Args.ArrayHeader(); err != nil {

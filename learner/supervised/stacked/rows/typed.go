@@ -2,7 +2,6 @@ package rows
 
 import (
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/engine/typed"
 	"github.com/jubatus/jubatus-go/learner/kernels/preload"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -20,15 +19,15 @@ type Lookahead interface {
 	End()
 }
 
-// typedBatch implements typed.Batch. It has a reader of its own, so its keys are never shared between
+// typedBatch implements engine.Batch. It has a reader of its own, so its keys are never shared between
 // the goroutine that fills batches and the one that learns them.
 type typedBatch[H any] struct {
 	reader *Reader
 	ahead  Lookahead
-	head   func(truth typed.Value, spare H) (H, error)
+	head   func(truth engine.Target, spare H) (H, error)
 
 	examples []cached[H] // those beyond the length keep their memory for later ones
-	answers  []typed.Value
+	answers  []engine.Target
 
 	size     int // of the rows
 	capacity int // the sum of that of all examples, with those beyond the length
@@ -36,11 +35,11 @@ type typedBatch[H any] struct {
 
 // NewBatch returns an empty batch that the handler of Train can learn. head converts a truth, and may
 // reuse the memory of an earlier head.
-func NewBatch[H any](d *Source, ahead Lookahead, head func(truth typed.Value, spare H) (H, error)) typed.Batch {
+func NewBatch[H any](d *Source, ahead Lookahead, head func(truth engine.Target, spare H) (H, error)) engine.Batch {
 	return &typedBatch[H]{reader: NewReader(d), ahead: ahead, head: head}
 }
 
-// Reset implements typed.Batch.
+// Reset implements engine.Batch.
 func (b *typedBatch[H]) Reset() {
 	// Large rows in changing places would otherwise leave their memory in every example.
 	if b.capacity > 4*max(b.size, maxCachedSize) {
@@ -53,8 +52,8 @@ func (b *typedBatch[H]) Reset() {
 	b.ahead.Begin()
 }
 
-// Add implements typed.Batch.
-func (b *typedBatch[H]) Add(truth typed.Value, datum []byte) (err error) {
+// Add implements engine.Batch.
+func (b *typedBatch[H]) Add(truth engine.Target, datum []byte) (err error) {
 	n := len(b.examples)
 	if n == cap(b.examples) {
 		b.examples = append(b.examples, cached[H]{})
@@ -78,8 +77,8 @@ func (b *typedBatch[H]) Add(truth typed.Value, datum []byte) (err error) {
 	return x.row.badWeight
 }
 
-// Answers implements typed.Batch.
-func (b *typedBatch[H]) Answers() []typed.Value { return b.answers }
+// Answers implements engine.Batch.
+func (b *typedBatch[H]) Answers() []engine.Target { return b.answers }
 
 // prefetch starts to load the memory for the examples after an index, which another processor has written. An
 // example leads to its values, and these lead to the weights, so each step is further ahead than the next one.
@@ -98,7 +97,13 @@ func (b *typedBatch[H]) prefetch(i int) {
 	preload.List(b.examples[i+exampleAhead:][:1])
 }
 
-// learnTyped learns the examples of a batch in their order. Those with the weight 0 get an empty answer.
+// LearnBatch learns the examples of a batch from NewBatch in their order. Those with the weight 0 get an empty answer.
+func (h *Handlers[H, S]) LearnBatch(call *engine.Call, model *Trainer[H, S], rows engine.Batch) error {
+	return h.handle(func(call *engine.Call, b *batch[H, S]) error {
+		return h.learnTyped(call, model, rows.(*typedBatch[H]), &b.scratch)
+	})(call)
+}
+
 func (h *Handlers[H, S]) learnTyped(call *engine.Call, model *Trainer[H, S], b *typedBatch[H], s *S) error {
 	call.Acquire()
 	for i := range b.examples {
@@ -106,7 +111,7 @@ func (h *Handlers[H, S]) learnTyped(call *engine.Call, model *Trainer[H, S], b *
 		x := &b.examples[i]
 		x.row.Limit = h.Limit
 
-		var answer typed.Value
+		var answer engine.Target
 		if x.row.Weight > 0 {
 			var err error
 			if answer, err = model.AnswerAndLearn(x.head, &x.row, s); err != nil {
@@ -117,7 +122,5 @@ func (h *Handlers[H, S]) learnTyped(call *engine.Call, model *Trainer[H, S], b *
 		call.Learned++
 	}
 	b.ahead.End()
-
-	call.Out = mpack.AppendUint(call.Out, uint64(len(b.examples)))
 	return nil
 }

@@ -1,4 +1,4 @@
-package capability_test
+package engines_test
 
 import (
 	"log/slog"
@@ -12,7 +12,6 @@ import (
 	"github.com/jubatus/jubatus-go/integration/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/engines"
-	"github.com/jubatus/jubatus-go/learner/replica/capability"
 )
 
 // The compiler does not notice when an engine loses a capability.
@@ -39,7 +38,7 @@ func TestCapabilitiesOfEngines(t *testing.T) {
 	}
 
 	env := engine.Env{ID: "127.0.0.1_9199", Log: slog.New(slog.DiscardHandler), Now: time.Now}
-	for _, path := range goldentest.Glob(t, "../../../docs/examples/*/*.json") {
+	for _, path := range goldentest.Glob(t, "../../docs/examples/*/*.json") {
 		text, err := os.ReadFile(path)
 		if err != nil {
 			t.Fatal(err)
@@ -56,14 +55,14 @@ func TestCapabilitiesOfEngines(t *testing.T) {
 		}
 
 		factory, _ := engines.Lookup(typ)
-		if got := fieldsOf(capability.Of(goldentest.Build(t, factory, string(text), env))); got != want {
+		if got := fieldsOf(engine.CapabilitiesOf(goldentest.Build(t, factory, string(text), env))); got != want {
 			t.Errorf("%s: got %q, want %q", name, got, want)
 		}
 	}
 }
 
 // fieldsOf returns the names of the fields that are set.
-func fieldsOf(s capability.Set) string {
+func fieldsOf(s engine.Capabilities) string {
 	var set []string
 	v := reflect.ValueOf(s)
 	for i := range v.NumField() {

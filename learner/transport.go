@@ -1,0 +1,97 @@
+package learner
+
+import (
+	"context"
+	"sync/atomic"
+
+	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/rpc"
+	"github.com/jubatus/jubatus-go/rpc/service"
+)
+
+// Local is the client.Transport to a server that was started with Open. Its other methods are for commands that train a
+// model in their own process; calls over the network have no counterpart for them.
+type Local struct {
+	server *Server
+	closed atomic.Bool
+}
+
+// Local returns a transport that calls the server's handlers directly.
+func (s *Server) Local() *Local { return &Local{server: s} }
+
+// Call implements client.Transport.
+func (l *Local) Call(ctx context.Context, method string, params []byte, _ bool) ([]byte, error) {
+	if l.closed.Load() {
+		return nil, rpc.ErrClosed
+	}
+	return l.server.rpcServer.Call(ctx, method, params)
+}
+
+// Close implements client.Transport.
+func (l *Local) Close() { l.closed.Store(true) }
+
+// NewBatch returns an empty batch, or nil if the engine takes only encoded data.
+func (l *Local) NewBatch() engine.Batch {
+	if e, ok := l.server.engine.(engine.BatchLearner); ok {
+		return e.NewBatch()
+	}
+	return nil
+}
+
+// LearnBatch learns a batch from NewBatch. Its errors are those of the method train.
+func (l *Local) LearnBatch(ctx context.Context, b engine.Batch) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	c := engine.Call{Context: ctx}
+	c.Begin(&l.server.model, service.Update)
+	defer c.Unlock()
+	err := l.server.engine.(engine.BatchLearner).LearnBatch(&c, b)
+	l.server.countUpdate(max(c.Learned, 1))
+	return rpc.AsRemote(err)
+}
+
+// Settle tells the engine that no further examples will come.
+func (l *Local) Settle() {
+	if e, ok := l.server.engine.(engine.Settler); ok {
+		l.server.model.Lock()
+		defer l.server.model.Unlock()
+		e.Settle()
+	}
+}
+
+// Test gives a regression the errors of a test. An engine without quantiles has no ranges.
+func (l *Local) Test(pairs []engine.Pair) engine.Coverage {
+	e, ok := l.server.engine.(engine.Tester)
+	if !ok {
+		return engine.Coverage{}
+	}
+	l.server.model.Lock()
+	defer l.server.model.Unlock()
+	return e.Test(pairs)
+}
+
+// Silhouette returns how well the clusters fit their points, if the engine knows that.
+func (l *Local) Silhouette() (mean float64, ok bool) {
+	e, ok := l.server.engine.(engine.Clusterer)
+	if !ok {
+		return 0, false
+	}
+	l.server.model.RLock()
+	defer l.server.model.RUnlock()
+	return e.Silhouette()
+}
+
+// Export calls write with the two parts of a model file with the given id, which are only valid until it returns. The
+// method save would instead choose a path that the models of other processes share.
+func (l *Local) Export(ctx context.Context, id string, write func(head, model []byte) error) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	head, model, err := l.server.packModelWithFileHeader(ctx, id)
+	if err != nil {
+		return err
+	}
+	defer model.Release()
+	return write(head, model.Bytes)
+}
