@@ -33,13 +33,13 @@ type Scratch struct {
 }
 
 // Check returns the error that Ask or Begin would.
-func (m *Model) Check(row *rows.Row) error { return m.catalog.resolve(row) }
+func (m *Model) Check(row *rows.Row) error { return m.ensemble.catalog.resolve(row) }
 
 // Ask answers a row. It fails if a vector does not fit its column.
 func (m *Model) Ask(row *rows.Row, s *Scratch) error {
 	err := m.prepare(row, s, false)
 	if err == nil {
-		m.consult(s, false)
+		m.ensemble.consult(s, false)
 	}
 	return err
 }
@@ -51,102 +51,102 @@ func (m *Model) Begin(row *rows.Row, s *Scratch, shown bool) error {
 		return err
 	}
 	s.duty = m.networkDuty()
-	m.consultWith(s, true, shown || s.duty != resting)
+	m.ensemble.consultWith(s, true, shown || s.duty != resting)
 	return nil
 }
 
 // prepare sets the features of a row, and the answers of the linear models.
 func (m *Model) prepare(row *rows.Row, s *Scratch, learns bool) error {
-	if err := m.catalog.resolve(row); err != nil {
+	if err := m.ensemble.catalog.resolve(row); err != nil {
 		return err
 	}
 
 	m.addPast(row, &s.past, learns)
 	if learns {
-		s.features.admission = m.admission(row)
+		s.features.admission = m.budget.admission(&m.state, row)
 	}
-	s.features.set(m, row, learns)
-	s.Unknown = !s.features.known && m.rows() > 0
-	m.scoreLinear(s)
+	s.features.set(&m.ensemble, row, learns)
+	s.Unknown = !s.features.known && m.ensemble.rows() > 0
+	m.ensemble.scoreLinear(s)
 	return nil
 }
 
 // consult adds the answers of the other experts, and sets the scores. all is as for blend.
-func (m *Model) consult(s *Scratch, all bool) { m.consultWith(s, all, true) }
+func (e *ensemble) consult(s *Scratch, all bool) { e.consultWith(s, all, true) }
 
 // consultWith is like consult, but may leave out the network.
-func (m *Model) consultWith(s *Scratch, all, network bool) {
-	if m.regression {
-		m.scoreTrend(s)
+func (e *ensemble) consultWith(s *Scratch, all, network bool) {
+	if e.regression {
+		e.scoreTrend(s)
 	}
 
-	s.context = m.context()
-	s.consulted = network && m.handles(s) && m.network.Ready(&s.context)
+	s.context = e.context()
+	s.consulted = network && e.handles(s) && e.network.Ready(&s.context)
 	if s.consulted {
 		s.pass.Set(&s.context, &s.features.inputs)
 	}
-	m.blend(s, all)
+	e.blend(s, all)
 }
 
 // handles reports whether the network learns the row of a scratch.
-func (m *Model) handles(s *Scratch) bool {
-	return m.network != nil && s.features.inputs.Suits()
+func (e *ensemble) handles(s *Scratch) bool {
+	return e.network != nil && s.features.inputs.Suits()
 }
 
 // scoreLinear sets the answers of the linear models.
-func (m *Model) scoreLinear(s *Scratch) {
-	n := max(m.Labels(), m.models()-1) // a regression has no labels, and one score
+func (e *ensemble) scoreLinear(s *Scratch) {
+	n := max(len(e.labels.order), models(e.regression)-1) // a regression has no labels, and one score
 	if len(s.Scores) != n || len(s.answers[0]) != n {
 		s.Scores = slices.Grow(s.Scores[:0], n)[:n]
-		for _, k := range m.stack.members {
+		for _, k := range e.stack.members {
 			s.answers[k] = slices.Grow(s.answers[k][:0], n)[:n]
 		}
 	}
 
-	if !m.regression {
-		m.linear.Scores(&s.features.vectors[0], m.clock(), m.labels.order, s.answers[0], s.answers[averaged])
+	if !e.regression {
+		e.linear.Scores(&s.features.vectors[0], e.clock(), e.labels.order, s.answers[0], s.answers[averaged])
 		return
 	}
-	for model := range m.models() {
+	for model := range models(e.regression) {
 		k := model * logarithm
-		s.outputs[k], s.outputs[k+averaged] = m.linear.Value(model, &s.features.vectors[model], m.clock())
+		s.outputs[k], s.outputs[k+averaged] = e.linear.Value(model, &s.features.vectors[model], e.clock())
 	}
 }
 
 // blend sets the scores. It leaves out weights of the network without a share, unless all are wanted. If
 // the network is not consulted, the linear model stands in for it.
-func (m *Model) blend(s *Scratch, all bool) {
-	if m.network != nil {
-		m.scoreNetwork(s, all)
+func (e *ensemble) blend(s *Scratch, all bool) {
+	if e.network != nil {
+		e.scoreNetwork(s, all)
 	}
-	if !m.regression {
-		m.stack.blend(&s.answers, s.Scores)
+	if !e.regression {
+		e.stack.blend(&s.answers, s.Scores)
 		return
 	}
 
 	// The stack blends a regression's answers in one scale, that of the raw target.
-	t := &m.target
-	for _, k := range m.stack.members {
-		s.answers[k][0] = t.Raw.Score(m.value(k, s.outputs[k]))
+	t := &e.target
+	for _, k := range e.stack.members {
+		s.answers[k][0] = t.Raw.Score(e.value(k, s.outputs[k]))
 	}
-	m.stack.blend(&s.answers, s.Scores)
-	s.stacked = m.value(0, s.Scores[0])
-	s.Scores[0] = m.estimate(s)
+	e.stack.blend(&s.answers, s.Scores)
+	s.stacked = e.value(0, s.Scores[0])
+	s.Scores[0] = e.estimate(s)
 }
 
 // scoreNetwork sets the answers of the network's current and averaged weights. all is as for blend.
-func (m *Model) scoreNetwork(s *Scratch, all bool) {
+func (e *ensemble) scoreNetwork(s *Scratch, all bool) {
 	for which := layers.Current; which <= layers.Averaged; which++ {
 		k := networked + which
-		wanted := all || m.stack.shares[k] != 0 || m.stack.shares[k+logarithm] != 0
+		wanted := all || e.stack.shares[k] != 0 || e.stack.shares[k+logarithm] != 0
 		if !s.consulted || !wanted {
 			copy(s.answers[k], s.answers[which])
 			s.outputs[k], s.outputs[k+logarithm] = s.outputs[which], s.outputs[which+logarithm]
 			continue
 		}
 
-		answer := m.network.Answer(&s.pass, &s.context, which)
-		if m.regression {
+		answer := e.network.Answer(&s.pass, &s.context, which)
+		if e.regression {
 			s.outputs[k], s.outputs[k+logarithm] = answer[0], answer[1]
 		} else {
 			copy(s.answers[k], answer)
@@ -155,8 +155,8 @@ func (m *Model) scoreNetwork(s *Scratch, all bool) {
 }
 
 // value converts the output of an expert to a target within the known range.
-func (m *Model) value(expert int, output float64) float64 {
-	t := &m.target
+func (e *ensemble) value(expert int, output float64) float64 {
+	t := &e.target
 	y := t.Raw.Value(output)
 	if expert&logarithm != 0 {
 		y = t.Unsquash(t.Log.Value(output))

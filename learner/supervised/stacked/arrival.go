@@ -45,22 +45,28 @@ const (
 	warmUpRows = 2048
 )
 
+// arrivals detects bursts among the rows that a server learns.
+type arrivals struct {
+	bursts selected.Detector
+	upload upload
+}
+
 // arrive decides how a row of a class is learned. It sets the fields of the example that follow from its arrival.
-func (m *Model) arrive(x *example, s *Scratch, class int) {
-	opinions, delay := m.remember(x.Memo, s)
+func (a *arrivals) arrive(e *ensemble, r *rehearsal, x *example, s *Scratch, class int) {
+	opinions, delay := e.remember(x.Memo, s)
 	x.opinions = opinions
 	x.class = class
-	row := m.burstRow(x, s, class, delay)
+	row := a.burstRow(e, x, s, class, delay)
 
 	// A trained model whose detector has seen no rows was loaded.
-	loaded := !m.bursts.Started() && m.rows() > 0
+	loaded := !a.bursts.Started() && e.rows() > 0
 	if loaded {
-		m.inherit()
+		a.inherit(e, r)
 	}
 
 	// A row is in a burst if it was selected by its label or target.
-	x.order = m.bursts.Add(row)
-	if x.order == selected.Burst && m.isWave(row) {
+	x.order = a.bursts.Add(row)
+	if x.order == selected.Burst && a.isWave(e, row) {
 		x.order = selected.Mixed
 		x.opinions = &s.opinions // earlier ones cannot show which expert has learned the wave
 	}
@@ -68,8 +74,8 @@ func (m *Model) arrive(x *example, s *Scratch, class int) {
 
 	// The upload of one category is a burst, too. In small calls, that needs a long run which is not a time series:
 	// there it is a season, and rehearsals would bring the levels of earlier ones back.
-	if m.inUpload(x) {
-		longRun := x.order != selected.Series && m.upload.rows >= bulkRows
+	if a.inUpload(e, x) {
+		longRun := x.order != selected.Series && a.upload.rows >= bulkRows
 		if row.Bulk || longRun {
 			x.order = selected.Burst
 		}
@@ -77,10 +83,10 @@ func (m *Model) arrive(x *example, s *Scratch, class int) {
 
 	// A lesson needs earlier rows. Synthetic ones cannot stand for those with vectors, which a loaded model thus lacks.
 	hasVectors := len(x.Elements) > 0
-	x.inLesson = inBurst && row.New() && !(hasVectors && m.warmUp > 0)
+	x.inLesson = inBurst && row.New() && !(hasVectors && r.warmUp > 0)
 	firstOfLabel := row.Count == 1 // it shows no burst yet, but would already change the labels of synthetic rows
 	if (x.inLesson || firstOfLabel) && !hasVectors {
-		m.restock(x.random)
+		r.restock(e, x.random)
 	}
 
 	x.pace, x.stackPace = 1, 1
@@ -90,7 +96,7 @@ func (m *Model) arrive(x *example, s *Scratch, class int) {
 
 	// A shape that moves needs a refit, or the answers for all other rows are wrong. So shapes stay as they are while there
 	// are no earlier rows for a refit, or no budget.
-	x.feedback.Atypical = m.warmUp > 0 || m.refitted > refitBudget
+	x.feedback.Atypical = r.warmUp > 0 || r.refitted > refitBudget
 
 	// The opinions of an earlier prediction are safe for the stack, because the burst has not influenced them. With late
 	// labels, it would otherwise keep outdated shares for as long as a burst lasts.
@@ -99,24 +105,24 @@ func (m *Model) arrive(x *example, s *Scratch, class int) {
 		x.stackPace = burstStackPace
 	}
 
-	x.inRun = !m.regression && inBurst && m.bursts.Run() > shortRun
+	x.inRun = !e.regression && inBurst && a.bursts.Run() > shortRun
 	if x.inLesson {
 		x.stackPace = 0
 		return
 	}
-	x.pace = m.expertPace(row)
+	x.pace = a.expertPace(e, r, row, x.inProbation)
 }
 
 // burstRow returns what the detector of bursts needs to know of a row. delay is the number of rows that the model has learned
 // since it predicted this one.
-func (m *Model) burstRow(x *example, s *Scratch, class int, delay float64) selected.Row {
+func (a *arrivals) burstRow(e *ensemble, x *example, s *Scratch, class int, delay float64) selected.Row {
 	row := selected.Row{
 		Class:  class,
 		Prompt: max(delay, float64(x.Batch)) < promptDelay,
 		Bulk:   x.Batch >= bulkRows,
 	}
-	if !m.regression && m.bursts.MayBeNew(class) { // the lookup would take a fiftieth of a row's time
-		row.Count = m.examplesOf(class)
+	if !e.regression && a.bursts.MayBeNew(class) { // the lookup would take a fiftieth of a row's time
+		row.Count = e.examplesOf(class)
 	}
 	if !row.Prompt {
 		return row
@@ -132,18 +138,18 @@ func (m *Model) burstRow(x *example, s *Scratch, class int, delay float64) selec
 }
 
 // expertPace returns the pace of the experts for a row of a burst, where 1 is that of other rows.
-func (m *Model) expertPace(row selected.Row) float64 {
+func (a *arrivals) expertPace(e *ensemble, r *rehearsal, row selected.Row, probation bool) float64 {
 	// During a probation, the model is wrong about these rows, as about those of a new group. It must learn them soon.
-	if m.surprise.probation > 0 {
+	if probation {
 		return 1
 	}
-	if !m.regression {
-		return m.labelPace(row)
+	if !e.regression {
+		return a.labelPace(r, row)
 	}
 
 	// A regression's network slows down only for imports, which now and then make it forget the other rows. In small calls,
 	// it would learn a new group later for no gain. During the warm-up, it would lose most rows of that group; see keep.
-	if row.Bulk && m.warmUp == 0 {
+	if row.Bulk && r.warmUp == 0 {
 		return burstPace
 	}
 	return 1
@@ -151,46 +157,41 @@ func (m *Model) expertPace(row selected.Row) float64 {
 
 // isWave reports whether the latest row of a burst counts as live traffic. A classifier resists only imports, runs of one
 // label, and new labels. Nothing distinguishes another backfill from a real surge, which it must follow at once.
-func (m *Model) isWave(row selected.Row) bool {
-	return !m.regression && !row.Bulk && !row.New() && m.bursts.Run() <= shortRun
+func (a *arrivals) isWave(e *ensemble, row selected.Row) bool {
+	return !e.regression && !row.Bulk && !row.New() && a.bursts.Run() <= shortRun
 }
 
 // labelPace is expertPace for a classifier. During the warm-up, no rehearsals balance a row. A new label may have no other
 // examples than those of its burst, so it is slowed down only then.
-func (m *Model) labelPace(row selected.Row) float64 {
+func (a *arrivals) labelPace(r *rehearsal, row selected.Row) float64 {
 	switch {
-	case row.New() && m.warmUp > 0:
-		return min(2/m.bursts.Run(), 1)
+	case row.New() && r.warmUp > 0:
+		return min(2/a.bursts.Run(), 1)
 	case row.New():
 		return 1
-	case m.warmUp > 0:
-		return m.bursts.Balance(row.Class)
+	case r.warmUp > 0:
+		return a.bursts.Balance(row.Class)
 	}
 	return burstPace
 }
 
-// examplesOf returns the number of learned examples of the label with a number.
-func (m *Model) examplesOf(label int) float64 {
-	return float64(m.options.Count([]byte(m.labels.names[label])))
-}
-
 // inherit prepares for the first row of a model that was loaded or copied, and so has kept none of its rows. It begins the
 // warm-up, and takes the usual shares of the classes from the model, so that even the first rows can be a burst.
-func (m *Model) inherit() {
-	m.warmUp = min(m.rows()/2, warmUpRows)
+func (a *arrivals) inherit(e *ensemble, r *rehearsal) {
+	r.warmUp = min(e.rows()/2, warmUpRows)
 
 	var counts []float64
-	for label := range m.labels.names {
-		counts = append(counts, m.examplesOf(label))
+	for label := range e.labels.names {
+		counts = append(counts, e.examplesOf(label))
 	}
-	if m.regression {
+	if e.regression {
 		counts = make([]float64, targetClasses)
-		for y := range m.target.Sample {
-			rank, _ := m.target.Place(y)
+		for y := range e.target.Sample {
+			rank, _ := e.target.Place(y)
 			counts[classOf(rank)]++
 		}
 	}
-	m.bursts.Start(counts)
+	a.bursts.Start(counts)
 }
 
 // classOf returns the class of a target, given its rank from 0 to 1.

@@ -102,11 +102,11 @@ func newCatalog(frequent *shared.Table[columns.Frequent]) catalog {
 const maxKey = 256
 
 // knows reports whether the model has learned from a key, or cannot tell.
-func (m *Model) knows(key *rows.Key) bool {
-	if c := m.catalog.find(key); c != nil {
+func (e *ensemble) knows(key *rows.Key) bool {
+	if c := e.catalog.find(key); c != nil {
 		return c.tally[dataAt] > 0
 	}
-	return len(key.Name) > maxKey || m.totals.all[strayAt] > 0
+	return len(key.Name) > maxKey || e.totals.all[strayAt] > 0
 }
 
 // find returns the column of a key, or nil.
@@ -348,7 +348,7 @@ func (t *catalog) appendList(b []byte, declarations rows.Declarations) []byte {
 // AppendMedians appends the answer of get_example: a datum with the median of each column of numbers.
 func (m *Model) AppendMedians(b []byte) []byte {
 	var d datum.Datum
-	t := &m.catalog
+	t := &m.ensemble.catalog
 	for _, key := range slices.Sorted(slices.Values(t.keys)) {
 		if c := &t.columns[t.numbers[key]]; c.numeric >= 0 && c.kind() == cell.Number && !c.past {
 			if median, ok := t.numeric[c.numeric].Median(); ok {

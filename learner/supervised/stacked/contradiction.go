@@ -14,46 +14,53 @@ import (
 // together. The rows contradict each other if the loss stays high, and both have the same kinds of inputs,
 // possibly in other units.
 
+// drift detects rows that contradict earlier ones.
+type drift struct {
+	surprise surprise
+	// probed has the rows of the present probation, and is empty outside of one. They are in the reservoir, too, by chance.
+	probed reservoir
+}
+
 // watchLoss forgets the earlier rows if a row ends a probation that shows a contradiction.
-func (m *Model) watchLoss(x *example) {
-	if m.surprise.add(x.truth.Label, x.surprise, m.regression) && m.contradicted() {
-		m.forget()
+func (d *drift) watchLoss(e *ensemble, r *rehearsal, x *example) {
+	if d.surprise.add(x.truth.Label, x.surprise, e.regression) && d.contradicted(e, r) {
+		d.forget(e, r)
 	}
 
-	if m.surprise.probation > 0 {
-		m.probed.offer(x.kept, x.truth, x.random)
+	if d.surprise.probation > 0 {
+		d.probed.offer(x.kept, x.truth, x.random)
 	} else {
-		m.probed = reservoir{}
+		d.probed = reservoir{}
 	}
 }
 
 // contradicted reports whether the rows of a probation, whose loss has stayed high, are like the earlier ones but for
 // their labels, targets or units.
-func (m *Model) contradicted() bool {
-	probed := m.summarize(m.probed.rows, nil)
-	earlier := m.summarize(m.beforeProbation(), nil)
+func (d *drift) contradicted(e *ensemble, r *rehearsal) bool {
+	probed := r.summarize(e, d.probed.rows, nil)
+	earlier := r.summarize(e, d.beforeProbation(r), nil)
 	if min(probed.loss.count, earlier.loss.count) < probationRows/4 { // too few rows prove nothing
 		return false
 	}
 
 	// If the inputs cannot distinguish the two, no model can fit both.
-	if !m.separable(probed, earlier) {
+	if !e.separable(probed, earlier) {
 		return true
 	}
 
 	// Otherwise, they are a new group, unless the earlier units make them look and behave like the earlier rows.
-	converted := m.summarize(m.probed.rows, func(n *rows.Number) {
+	converted := r.summarize(e, d.probed.rows, func(n *rows.Number) {
 		if from, to := probed.numbers[n.Key.Hash], earlier.numbers[n.Key.Hash]; from.variance() > 0 && from.differs(to) {
 			n.X = to.mean + (n.X-from.mean)/math.Sqrt(from.variance())*math.Sqrt(to.variance())
 		}
 	})
-	return converted.loss.mean < probed.loss.mean/2 && !m.separable(converted, earlier)
+	return converted.loss.mean < probed.loss.mean/2 && !e.separable(converted, earlier)
 }
 
 // beforeProbation returns a sample of the reservoir without the rows of the probation.
-func (m *Model) beforeProbation() []keptRow {
-	return slices.DeleteFunc(slices.Collect(m.reservoir.sample(4*probationRows, 0)), func(x keptRow) bool {
-		return slices.ContainsFunc(m.probed.rows, func(y keptRow) bool { return x.Truth == y.Truth && bytes.Equal(x.datum, y.datum) })
+func (d *drift) beforeProbation(r *rehearsal) []keptRow {
+	return slices.DeleteFunc(slices.Collect(r.reservoir.sample(4*probationRows, 0)), func(x keptRow) bool {
+		return slices.ContainsFunc(d.probed.rows, func(y keptRow) bool { return x.Truth == y.Truth && bytes.Equal(x.datum, y.datum) })
 	})
 }
 
@@ -71,12 +78,12 @@ type summary struct {
 }
 
 // summarize describes some rows. convert may change their numbers, or is nil.
-func (m *Model) summarize(list []keptRow, convert func(*rows.Number)) *summary {
+func (r *rehearsal) summarize(e *ensemble, list []keptRow, convert func(*rows.Number)) *summary {
 	all := &summary{numbers: map[uint64]moments{}, features: map[uint32]moments{}}
 	numbers := map[uint64][]float64{}
-	for truth, s := range m.recall(slices.Values(list), convert) {
-		m.consult(s, true)
-		all.loss = all.loss.with(m.lossOf(s.ablest()+averaged, s, truth))
+	for truth, s := range r.recall(e, slices.Values(list), convert) {
+		e.consult(s, true)
+		all.loss = all.loss.with(e.lossOf(s.ablest()+averaged, s, truth))
 		for _, n := range s.features.numbers {
 			if !n.Time {
 				numbers[n.Key.Hash] = append(numbers[n.Key.Hash], n.X)
@@ -87,7 +94,7 @@ func (m *Model) summarize(list []keptRow, convert func(*rows.Number)) *summary {
 		var counts moments
 		for i, id := range v.IDs {
 			all.features[id] = all.features[id].with(float64(v.Values[i]))
-			if count := m.linear.Count(id); count > 0 && !m.ofTime(id) {
+			if count := e.linear.Count(id); count > 0 && !e.ofTime(id) {
 				counts = counts.with(logOf(count))
 			}
 		}
@@ -102,7 +109,7 @@ func (m *Model) summarize(list []keptRow, convert func(*rows.Number)) *summary {
 }
 
 // separable reports whether the inputs distinguish the rows of a probation from earlier ones. Times always do, so they do not count.
-func (m *Model) separable(probed, earlier *summary) bool {
+func (e *ensemble) separable(probed, earlier *summary) bool {
 	// Their categories and words can be rarer.
 	if probed.familiarity.mean < earlier.familiarity.mean && probed.familiarity.differs(earlier.familiarity) {
 		return true
@@ -112,22 +119,22 @@ func (m *Model) separable(probed, earlier *summary) bool {
 	for _, features := range []map[uint32]moments{probed.features, earlier.features} {
 		for id := range features {
 			a, b := probed.features[id].padded(probed.loss.count), earlier.features[id].padded(earlier.loss.count)
-			if a.differs(b) && !m.ofTime(id) {
+			if a.differs(b) && !e.ofTime(id) {
 				return true
 			}
 		}
 	}
 
-	return m.narrower(probed, earlier)
+	return e.narrower(probed, earlier)
 }
 
 // narrower reports whether the rows of a probation are from only some of the groups: they have more categories and words
 // in common with each other than with earlier rows.
-func (m *Model) narrower(probed, earlier *summary) bool {
+func (e *ensemble) narrower(probed, earlier *summary) bool {
 	const margin, chance = 0.4, 1.02 // features of a row, and a factor
 	var own, others float64
 	for id, x := range probed.features {
-		if m.linear.Count(id) == 0 || m.ofTime(id) {
+		if e.linear.Count(id) == 0 || e.ofTime(id) {
 			continue
 		}
 		others += earlier.features[id].count
@@ -139,9 +146,9 @@ func (m *Model) narrower(probed, earlier *summary) bool {
 }
 
 // ofTime reports whether a feature is derived from a time.
-func (m *Model) ofTime(id uint32) bool {
-	for factor := range bytes.SplitAfterSeq(m.linear.Index().Name(id), []byte("@num&")) {
-		if c := m.catalog.owner(factor); c != nil && c.kind() == cell.Time {
+func (e *ensemble) ofTime(id uint32) bool {
+	for factor := range bytes.SplitAfterSeq(e.linear.Index().Name(id), []byte("@num&")) {
+		if c := e.catalog.owner(factor); c != nil && c.kind() == cell.Time {
 			return true
 		}
 	}
@@ -150,13 +157,13 @@ func (m *Model) ofTime(id uint32) bool {
 
 // forget drops the rows before the probation, the trend, and most of what the stack has seen. Each would otherwise hold on to
 // the earlier targets for hundreds of rows. The usual shares of the classes stay: if they have changed, that is a lasting burst.
-func (m *Model) forget() {
-	m.stack.fade(0.05)
-	m.trend = trendExpert{}
-	m.reservoir = m.probed
-	m.surprise = surprise{aftermath: aftermathRows}
-	m.warmUp = 0
-	if m.network != nil {
-		m.network.Forget(probationRows)
+func (d *drift) forget(e *ensemble, r *rehearsal) {
+	e.stack.fade(0.05)
+	e.trend = trendExpert{}
+	r.reservoir = d.probed
+	d.surprise = surprise{aftermath: aftermathRows}
+	r.warmUp = 0
+	if e.network != nil {
+		e.network.Forget(probationRows)
 	}
 }

@@ -2,6 +2,7 @@ package stacked
 
 import (
 	"fmt"
+	"log/slog"
 	"slices"
 	"time"
 
@@ -19,6 +20,13 @@ import (
 
 // maxDelayColumns is the number of columns of times whose delays are watched.
 const maxDelayColumns = 8
+
+// dateWatch decides which dates are hidden.
+type dateWatch struct {
+	call   delay.Call
+	delays delays
+	log    *slog.Logger // may be nil
+}
 
 // delays are the detectors of a server.
 type delays []columnDelays
@@ -41,46 +49,45 @@ func (e *extent) hasUnixTimes() bool {
 	return e.low >= first && e.high < widest*e.low && cell.LikeUnixTime(e.low) && cell.LikeUnixTime(e.high)
 }
 
-// watchDelay gives the time of an example to the detector of its column, which has an index. It reports whether that has hidden
+// watch gives the time of an example to the detector of its column, which has an index. It reports whether that has hidden
 // any dates, or shown them again.
-func (m *Model) watchDelay(index int32, row delay.Row) (switched bool) {
-	i := slices.IndexFunc(m.delays, func(d columnDelays) bool { return d.column == index })
-	if i < 0 && len(m.delays) == maxDelayColumns {
+func (w *dateWatch) watch(t *catalog, index int32, row delay.Row) (switched bool) {
+	i := slices.IndexFunc(w.delays, func(d columnDelays) bool { return d.column == index })
+	if i < 0 && len(w.delays) == maxDelayColumns {
 		return false
 	}
 	if i < 0 {
-		i = len(m.delays)
-		m.delays = append(m.delays, columnDelays{column: index})
+		i = len(w.delays)
+		w.delays = append(w.delays, columnDelays{column: index})
 	}
 
-	d := &m.delays[i]
+	d := &w.delays[i]
 	switch d.Add(row) {
 	case delay.Unequal:
-		overruled := slices.ContainsFunc(m.delays, func(other columnDelays) bool { return other.Overrules(&d.Detector) })
-		switched = m.hideDates(index, !overruled)
+		overruled := slices.ContainsFunc(w.delays, func(other columnDelays) bool { return other.Overrules(&d.Detector) })
+		switched = w.hide(t, index, !overruled)
 	case delay.Equal:
-		switched = m.hideDates(index, false)
+		switched = w.hide(t, index, false)
 	case delay.Open:
 	}
 	return switched
 }
 
-// hideDates hides the dates of the column with an index, or shows them. It reports whether that is a change.
-func (m *Model) hideDates(index int32, hidden bool) bool {
-	c := &m.catalog.columns[index]
+// hide hides the dates of the column with an index, or shows them. It reports whether that is a change.
+func (w *dateWatch) hide(t *catalog, index int32, hidden bool) bool {
+	c := &t.columns[index]
 	if c.datesHidden() == hidden {
 		return false
 	}
 	c.shortest = -(c.switches() + 1)
-	m.catalog.listHidden()
-	m.misfit = true
+	t.listHidden()
 
 	message := "all labels arrive equally late again, so the model uses the dates of the column %.100q"
 	if hidden {
 		message = "some labels arrive sooner than others, so the model uses only the hour and the weekday of the column %.100q"
 	}
-	if m.options.Log != nil {
-		m.options.Log.Info(fmt.Sprintf(message, m.catalog.keys[index]))
+	if w.log != nil {
+		w.log.Info(fmt.Sprintf(message, t.keys[index]))
 	}
 	return true
 }

@@ -67,7 +67,7 @@ func (s *shop) run(nodes []*learner, days int, delays [2]int) (highest float64) 
 // risk returns the probability of the label 1, or the estimate.
 func (l *learner) risk(d *datum.Datum) float64 {
 	l.check(l.Ask(l.read(d), &l.scratch))
-	if l.regression {
+	if l.ensemble.regression {
 		return l.scratch.Scores[0]
 	}
 	if place := l.Find([]byte("1")); place >= 0 {
@@ -121,7 +121,7 @@ func TestEarlyLabels(t *testing.T) {
 			expectHidden := func(when string, want ...string) {
 				t.Helper()
 				for _, l := range nodes {
-					if got := l.catalog.hiddenDates(); !slices.Equal(got, want) {
+					if got := l.ensemble.catalog.hiddenDates(); !slices.Equal(got, want) {
 						t.Fatalf("%s, the dates of %q are hidden", when, got)
 					}
 				}
@@ -146,13 +146,13 @@ func TestEarlyLabels(t *testing.T) {
 func TestHiddenDatesHaveNoEffect(t *testing.T) {
 	l := newLearner(t, withHistory(Options{}))
 	l.learnFrom(stolenCards(), 1000)
-	c := new(l.context())
+	c := new(l.ensemble.context())
 	l.risk(purchase(900, 7, 1))
 	dated := l.scratch.features.inputs
 	dated = deep.Inputs{Columns: slices.Clone(dated.Columns), Numbers: slices.Clone(dated.Numbers), Categories: slices.Clone(dated.Categories)}
-	shown := slices.Clone(l.network.Answer(&l.scratch.pass, c, layers.Current))
+	shown := slices.Clone(l.ensemble.network.Answer(&l.scratch.pass, c, layers.Current))
 
-	l.hideDates(l.catalog.numbers["time"], true)
+	l.dates.hide(&l.ensemble.catalog, l.ensemble.catalog.numbers["time"], true)
 	const fiveWeeks = 5 * 7 * 24 * 60
 	l.risk(purchase(900+fiveWeeks, 7, 1))
 	later := l.scratch.answers[0][0]
@@ -166,10 +166,10 @@ func TestHiddenDatesHaveNoEffect(t *testing.T) {
 		}
 	}
 
-	c = new(l.context())
-	want := slices.Clone(l.network.Answer(&l.scratch.pass, c, layers.Current))
+	c = new(l.ensemble.context())
+	want := slices.Clone(l.ensemble.network.Answer(&l.scratch.pass, c, layers.Current))
 	l.scratch.pass.Set(c, &dated)
-	got := l.network.Answer(&l.scratch.pass, c, layers.Current)
+	got := l.ensemble.network.Answer(&l.scratch.pass, c, layers.Current)
 	if math.Abs(got[0]-want[0]) > 1e-4 || math.Abs(shown[0]-want[0]) < 1e-3 {
 		t.Errorf("the network answers %v to an earlier row, and %v without its date. It answered %v before", got, want, shown)
 	}
@@ -178,8 +178,8 @@ func TestHiddenDatesHaveNoEffect(t *testing.T) {
 func TestCheckpointHasTheDelays(t *testing.T) {
 	l := newLearner(t, Options{Linear: true})
 	newShop().run([]*learner{l}, 3, [2]int{1, 0})
-	if stored := l.copied(true).delays; len(stored) != 1 || stored[0] != l.delays[0] {
-		t.Errorf("the checkpoint has %v, want %v", stored, l.delays)
+	if stored := l.copied(true).dates.delays; len(stored) != 1 || stored[0] != l.dates.delays[0] {
+		t.Errorf("the checkpoint has %v, want %v", stored, l.dates.delays)
 	}
 }
 
@@ -191,7 +191,7 @@ func TestDateOfSignUpIsKept(t *testing.T) {
 		d.AddString("joined", when.AddDate(0, 0, (fraud-1)*(5+s.random.IntN(10))).Format(time.DateTime))
 	}
 	s.run([]*learner{l}, 30, [2]int{0, 0})
-	if hidden := l.catalog.hiddenDates(); hidden != nil {
+	if hidden := l.ensemble.catalog.hiddenDates(); hidden != nil {
 		t.Errorf("the dates of %q are hidden", hidden)
 	}
 }

@@ -21,22 +21,22 @@ func (t *catalog) addOffset(key string, offset int32) {
 
 // Describe implements skew.Describer.
 func (m *Model) Describe(e *skew.Examples) {
-	i, ok := m.catalog.numbers[e.Key]
+	i, ok := m.ensemble.catalog.numbers[e.Key]
 	if !ok { // the model has been replaced since the column was listed
 		return
 	}
-	c := &m.catalog.columns[i]
+	c := &m.ensemble.catalog.columns[i]
 
-	e.Share = c.tally[dataAt] / max(m.rows(), 1)
+	e.Share = c.tally[dataAt] / max(m.ensemble.rows(), 1)
 	e.OtherKinds = max(1-c.tally[c.kind()]/max(c.tally[dataAt]+c.tally[cell.Ignored], 1), 0)
 	if c.numeric >= 0 && e.Kind == cell.Number {
-		e.Sample = slices.Collect(m.catalog.numeric[c.numeric].Sample)
+		e.Sample = slices.Collect(m.ensemble.catalog.numeric[c.numeric].Sample)
 	}
 	if row := m.frequent.Find([]byte(offsetsPrefix + e.Key)); row >= 0 {
 		offsets, _ := m.frequent.Value(row)
 		e.Offsets = skew.ReadValues(mpack.Decode(new(mpack.NewReader(offsets.Append(nil)))))
 	}
 	for hash := range e.Known {
-		e.Known[hash] = m.linear.Index().Find(hash) != 0
+		e.Known[hash] = m.ensemble.linear.Index().Find(hash) != 0
 	}
 }

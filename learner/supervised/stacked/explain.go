@@ -17,22 +17,23 @@ type Reasons [][]evaluation.Feature
 // Explain answers a row like Ask, and returns the parts of the answer: those of the linear models' features,
 // those of each column as KEY@trend and KEY@network, and the rest of the network's as "network".
 func (m *Model) Explain(row *rows.Row, s *Scratch) (Reasons, error) {
+	e := &m.ensemble
 	if err := m.Ask(row, s); err != nil {
 		return nil, err
 	}
 	all := make(Reasons, len(s.Scores))
-	m.explainLinear(s, all)
-	if m.trend.Ready() {
-		all[0] = m.explainTrend(s, all[0])
+	e.explainLinear(s, all)
+	if e.trend.Ready() {
+		all[0] = e.explainTrend(s, all[0])
 	}
-	if s.consulted && m.stack.networkShare() != 0 {
-		m.explainNetwork(s, all)
+	if s.consulted && e.stack.networkShare() != 0 {
+		e.explainNetwork(s, all)
 	}
 	return all, nil
 }
 
 // explainNetwork adds the parts of the network. That of a column is by how much the scores change without its inputs.
-func (m *Model) explainNetwork(s *Scratch, all Reasons) {
+func (e *ensemble) explainNetwork(s *Scratch, all Reasons) {
 	whole, f := slices.Clone(s.Scores), &s.features
 	var sources []*rows.Key // the column of each input
 	for _, n := range f.numbers {
@@ -51,10 +52,10 @@ func (m *Model) explainNetwork(s *Scratch, all Reasons) {
 				s.pass.Mute(&f.inputs, j)
 			}
 		}
-		m.blend(s, false)
+		e.blend(s, false)
 
 		mean := 0.0 // only differences between labels matter
-		for place := 0; place < len(whole) && !m.regression; place++ {
+		for place := 0; place < len(whole) && !e.regression; place++ {
 			mean += (whole[place] - s.Scores[place]) / float64(len(whole))
 		}
 		for place := range all {
@@ -69,32 +70,32 @@ func (m *Model) explainNetwork(s *Scratch, all Reasons) {
 		for _, part := range all[place] {
 			rest -= part.Value
 		}
-		all[place] = append(all[place], evaluation.Feature{Key: "network", Value: rest - m.target.Raw.Mean})
+		all[place] = append(all[place], evaluation.Feature{Key: "network", Value: rest - e.target.Raw.Mean})
 	}
 }
 
 // explainLinear adds the parts of the features.
-func (m *Model) explainLinear(s *Scratch, all Reasons) {
+func (e *ensemble) explainLinear(s *Scratch, all Reasons) {
 	// places has the place plus 1 for the number of each label, and otherwise 0. A regression's weights have the number 1.
-	places := make([]int, max(len(m.labels.names), 2))
-	for place, label := range m.labels.order {
+	places := make([]int, max(len(e.labels.names), 2))
+	for place, label := range e.labels.order {
 		places[label] = place + 1
 	}
-	if m.regression {
+	if e.regression {
 		places[1] = 1
 	}
 
 	words := s.features.sequenceWords()
-	for model := range m.models() {
+	for model := range models(e.regression) {
 		var shares [2]float64 // the factors of the current and the averaged weights in the answer
 		for which := range shares {
 			k := model*logarithm + which
-			shares[which] = m.stack.shares[k]
+			shares[which] = e.stack.shares[k]
 			if !s.consulted { // the linear model has stood in for the network
-				shares[which] += m.stack.shares[k+networked]
+				shares[which] += e.stack.shares[k+networked]
 			}
-			if m.regression && s.outputs[k] != 0 { // the features divide what the expert adds to its answer without any
-				shares[which] *= 2 * (m.value(k, s.outputs[k]) - m.value(k, 0)) / s.outputs[k]
+			if e.regression && s.outputs[k] != 0 { // the features divide what the expert adds to its answer without any
+				shares[which] *= 2 * (e.value(k, s.outputs[k]) - e.value(k, 0)) / s.outputs[k]
 			}
 		}
 
@@ -103,8 +104,8 @@ func (m *Model) explainLinear(s *Scratch, all Reasons) {
 			if id == 0 {
 				continue
 			}
-			name := cmp.Or(words[id], string(m.linear.Index().Name(id)))
-			m.linear.Weights(model, id, m.clock(), func(label int, current, averaged float64) {
+			name := cmp.Or(words[id], string(e.linear.Index().Name(id)))
+			e.linear.Weights(model, id, e.clock(), func(label int, current, averaged float64) {
 				if label < len(places) && places[label] > 0 {
 					list := &all[places[label]-1]
 					*list = append(*list, evaluation.Feature{Key: name, Value: float64(v.Values[i]) * (shares[0]*current + shares[1]*averaged)})
@@ -116,18 +117,18 @@ func (m *Model) explainLinear(s *Scratch, all Reasons) {
 
 // explainTrend scales the parts of the linear models to the stack's share, and adds those of the trend. The
 // part "trend" is the distance of the recent targets from the mean, less what would make the estimate implausible.
-func (m *Model) explainTrend(s *Scratch, parts []evaluation.Feature) []evaluation.Feature {
-	share := m.trend.share()
+func (e *ensemble) explainTrend(s *Scratch, parts []evaluation.Feature) []evaluation.Feature {
+	share := e.trend.share()
 	for i := range parts {
 		parts[i].Value *= 1 - share
 	}
 
-	rest := s.Scores[0] - (1-share)*s.stacked - share*m.target.Raw.Mean
+	rest := s.Scores[0] - (1-share)*s.stacked - share*e.target.Raw.Mean
 	for i := range s.features.numbers {
 		n := &s.features.numbers[i]
-		slope, mean := m.trend.Line(n.shape.Hash)
+		slope, mean := e.trend.Line(n.shape.Hash)
 		within, beyond := slope*(n.known-mean), slope*n.beyond
-		part := share*(within+beyond) + (1-share)*m.trend.reach()*beyond
+		part := share*(within+beyond) + (1-share)*e.trend.reach()*beyond
 		parts = append(parts, evaluation.Feature{Key: n.Key.Name + "@trend", Value: part})
 		rest -= part
 	}

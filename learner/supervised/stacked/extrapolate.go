@@ -101,43 +101,43 @@ func (c *coefficient) learn(x, y, weight, keep float64) {
 }
 
 // scoreTrend sets the answer of the trend.
-func (m *Model) scoreTrend(s *Scratch) {
-	if !m.trend.Ready() {
-		s.trend, s.beyond = m.target.Raw.Mean, 0
+func (e *ensemble) scoreTrend(s *Scratch) {
+	if !e.trend.Ready() {
+		s.trend, s.beyond = e.target.Raw.Mean, 0
 		return
 	}
 
-	sum, outer := m.trend.Mean(), 0.0
+	sum, outer := e.trend.Mean(), 0.0
 	for i := range s.features.numbers {
 		n := &s.features.numbers[i]
-		slope, mean := m.trend.Line(n.shape.Hash)
+		slope, mean := e.trend.Line(n.shape.Hash)
 		sum += slope * (n.known - mean)
 		outer += slope * n.beyond
 	}
-	s.trend, s.beyond = m.target.Plausible(sum+outer), outer
+	s.trend, s.beyond = e.target.Plausible(sum+outer), outer
 }
 
 // estimate blends the stack's answer with that of the trend.
-func (m *Model) estimate(s *Scratch) float64 {
-	if !m.trend.Ready() {
+func (e *ensemble) estimate(s *Scratch) float64 {
+	if !e.trend.Ready() {
 		return s.stacked
 	}
-	share := m.trend.share()
-	return m.target.Plausible((1-share)*(s.stacked+m.trend.reach()*s.beyond) + share*s.trend)
+	share := e.trend.share()
+	return e.target.Plausible((1-share)*(s.stacked+e.trend.reach()*s.beyond) + share*s.trend)
 }
 
 // learnTrend gives a row to the trend, without its wild numbers.
-func (m *Model) learnTrend(x *example, s *Scratch) {
-	y, stride := x.truth.Target, m.trend.Stride()
+func (e *ensemble) learnTrend(x *example, s *Scratch) {
+	y, stride := x.truth.Target, e.trend.Stride()
 	// A trend learns a random sample of the rows, and multiplies their weights by stride to make up for the others.
 	drawn := x.random>>40%stride == 0
 	empty := len(s.features.numbers) == 0 || x.truth.Weight == 0
-	if !drawn || empty || m.target.Wild(y) {
+	if !drawn || empty || e.target.Wild(y) {
 		return
 	}
 
-	if m.trend.Ready() && m.trendHasOutliers(s) {
-		m.trend = trendExpert{}
+	if e.trend.Ready() && e.trendHasOutliers(s) {
+		e.trend = trendExpert{}
 	}
 
 	s.values = s.values[:0]
@@ -146,17 +146,17 @@ func (m *Model) learnTrend(x *example, s *Scratch) {
 			s.values = append(s.values, trend.Value{Column: n.shape.Hash, X: n.X})
 		}
 	}
-	m.trend.Learn(s.values, y, x.truth.Weight*float64(stride))
-	m.trend.robust = true
+	e.trend.Learn(s.values, y, x.truth.Weight*float64(stride))
+	e.trend.robust = true
 }
 
 // trendHasOutliers reports whether the trend has learned numbers that have since turned out to be outliers, as
 // among the first rows, before there are fences. Its deviations then exceed the ranges.
-func (m *Model) trendHasOutliers(s *Scratch) bool {
+func (e *ensemble) trendHasOutliers(s *Scratch) bool {
 	for i := range s.features.numbers {
-		if c := s.features.numbers[i].shape; m.trend.Deviation(c.Hash) > c.Most-c.Least {
+		if c := s.features.numbers[i].shape; e.trend.Deviation(c.Hash) > c.Most-c.Least {
 			return true
 		}
 	}
-	return m.trend.TargetDeviation() > m.target.Most-m.target.Least
+	return e.trend.TargetDeviation() > e.target.Most-e.target.Least
 }

@@ -31,9 +31,9 @@ const constantHash = 0
 // features are the features of a row, with reusable memory. They point into the row and the model, and are valid until either
 // changes.
 type features struct {
-	model *Model
-	row   *rows.Row
-	adds  bool // whether unknown features are added to the model
+	ensemble *ensemble
+	row      *rows.Row
+	adds     bool // whether unknown features are added to the model
 
 	admission admission
 	skipped   []*rows.Key // the column of each unknown feature that was not admitted
@@ -49,8 +49,8 @@ type features struct {
 }
 
 // set sets the features of a resolved row. The slots of its categories are loaded while the numbers are computed.
-func (f *features) set(m *Model, row *rows.Row, adds bool) {
-	f.model, f.row, f.adds = m, row, adds
+func (f *features) set(e *ensemble, row *rows.Row, adds bool) {
+	f.ensemble, f.row, f.adds = e, row, adds
 	f.known = false
 	f.numbers, f.origins, f.skipped = f.numbers[:0], f.origins[:0], f.skipped[:0]
 	f.inputs.Reset()
@@ -58,9 +58,9 @@ func (f *features) set(m *Model, row *rows.Row, adds bool) {
 	first.Reset()
 	second.Reset()
 
-	if !m.resolved(row) {
+	if !e.resolved(row) {
 		f.hashes = categoryHashes(f.hashes, row)
-		m.linear.Index().Prefetch(f.hashes)
+		e.linear.Index().Prefetch(f.hashes)
 	}
 
 	// Numbers and their products have other values in each linear model, so they go into both vectors.
@@ -81,13 +81,13 @@ func (f *features) set(m *Model, row *rows.Row, adds bool) {
 			f.addVector(x)
 		}
 		if !f.known && x.Kind != cell.Ignored {
-			f.known = m.knows(x.Key)
+			f.known = e.knows(x.Key)
 		}
 	}
 
 	// The constant grows with the first rows. Otherwise the order of a few examples would count more than their values.
-	constant := constantValue * min(m.rows()/50, 1)
-	if m.totals.all[numbersAt] == 0 { // only numbers need it to be large, and its noise would drown words
+	constant := constantValue * min(e.rows()/50, 1)
+	if e.totals.all[numbersAt] == 0 { // only numbers need it to be large, and its noise would drown words
 		constant /= 4
 	}
 	first.Append(f.essential(constantHash, "constant", ""), float32(constant))
@@ -103,7 +103,7 @@ func (f *features) set(m *Model, row *rows.Row, adds bool) {
 	}
 	first.Pad()
 
-	if m.regression {
+	if e.regression {
 		second.IDs = append(second.IDs, first.IDs[shared:]...)
 		second.Values = append(second.Values, first.Values[shared:]...)
 		second.Words = first.Words
@@ -113,8 +113,8 @@ func (f *features) set(m *Model, row *rows.Row, adds bool) {
 // damping returns the linear.Vector.Damping of a classifier. Beside a text, the many large features of a time or an amount, and the
 // constant that numbers enlarge, would otherwise fit each row before its words could.
 func (f *features) damping() float32 {
-	m := f.model
-	if m.totals.all[numbersAt] == 0 {
+	e := f.ensemble
+	if e.totals.all[numbersAt] == 0 {
 		return 0
 	}
 
@@ -124,7 +124,7 @@ func (f *features) damping() float32 {
 		if x.Kind == cell.Vector { // an embedding is worth as much as the words
 			return 0
 		}
-		if c := m.catalog.find(x.Key); c != nil && c.kind() == cell.Text {
+		if c := e.catalog.find(x.Key); c != nil && c.kind() == cell.Text {
 			damping = 0.75
 		}
 	}
@@ -133,14 +133,14 @@ func (f *features) damping() float32 {
 
 // addCategories adds the categories of the row.
 func (f *features) addCategories() {
-	m, list := f.model, f.row.Categories
-	index := m.linear.Index()
+	e, list := f.ensemble, f.row.Categories
+	index := e.linear.Index()
 	v := &f.vectors[0]
 
 	// Without a network, one loop is enough if all categories are known.
 	ids, values := v.Extend(len(list))
-	complete := m.network == nil
-	if m.resolved(f.row) {
+	complete := e.network == nil
+	if e.resolved(f.row) {
 		copy(ids, f.row.Features)
 	} else {
 		clear(ids)
@@ -158,7 +158,7 @@ func (f *features) addCategories() {
 		x, id := &list[i], ids[i]
 		if id == 0 && f.adds {
 			id = f.feature(x.Hash, x.Key, "$", x.Text)
-		} else if m.network != nil {
+		} else if e.network != nil {
 			f.addInput(id, x.Key, x.Hash)
 		}
 		ids[known] = id
@@ -172,17 +172,17 @@ func (f *features) addCategories() {
 	}
 
 	for i := 0; i < len(list) && !f.known; i++ {
-		f.known = m.knows(list[i].Key)
+		f.known = e.knows(list[i].Key)
 	}
 }
 
 // addInput gives a category to the network, if an earlier row had it. The network cannot tell many ids apart, so where these
 // have a history, it gets only that.
 func (f *features) addInput(id uint32, key *rows.Key, hash uint64) {
-	if key.HasHistory() && f.model.catalog.isCrowded(key) {
+	if key.HasHistory() && f.ensemble.catalog.isCrowded(key) {
 		return
 	}
-	if id != 0 && id <= f.model.settled {
+	if id != 0 && id <= f.ensemble.settled {
 		f.inputs.Categories = append(f.inputs.Categories, deep.Slot(hash))
 		f.origins = append(f.origins, key)
 	}
@@ -190,9 +190,9 @@ func (f *features) addInput(id uint32, key *rows.Key, hash uint64) {
 
 // addSpecial adds what a number has besides the features of its shape.
 func (f *features) addSpecial(n *rows.Number) {
-	t := &f.model.catalog
+	t := &f.ensemble.catalog
 	c := t.find(n.Key)
-	f.known = f.known || f.model.knows(n.Key)
+	f.known = f.known || f.ensemble.knows(n.Key)
 	if n.Time {
 		f.addClock(n, c == nil || !c.datesHidden())
 		return
@@ -218,7 +218,7 @@ const maxName = maxKey
 
 // feature returns the number of a feature that needs admission, or 0.
 func (f *features) feature(hash uint64, key *rows.Key, infix string, value []byte) uint32 {
-	if id := f.model.linear.Index().Find(hash); id != 0 || !f.adds {
+	if id := f.ensemble.linear.Index().Find(hash); id != 0 || !f.adds {
 		return id
 	}
 	if !f.admission.admits(hash) {
@@ -230,21 +230,21 @@ func (f *features) feature(hash uint64, key *rows.Key, infix string, value []byt
 
 // essential is like feature for one that is always admitted.
 func (f *features) essential(hash uint64, key, infix string) uint32 {
-	if id := f.model.linear.Index().Find(hash); id != 0 || !f.adds {
+	if id := f.ensemble.linear.Index().Find(hash); id != 0 || !f.adds {
 		return id
 	}
 	return f.add(hash, key, infix, nil)
 }
 
 func (f *features) add(hash uint64, key, infix string, value []byte) uint32 {
-	return f.model.linear.Add(hash, key[:min(len(key), maxName)], infix, value[:min(len(value), maxName)])
+	return f.ensemble.linear.Add(hash, key[:min(len(key), maxName)], infix, value[:min(len(value), maxName)])
 }
 
 // addCategory adds a category that is derived from a number. The network gets it if input is set.
 func (f *features) addCategory(key *rows.Key, hash uint64, infix string, value []byte, input bool) {
 	id := f.feature(hash, key, infix, value)
 	f.vectors[0].Append(id, categoryValue)
-	if input && f.model.network != nil {
+	if input && f.ensemble.network != nil {
 		f.addInput(id, key, hash)
 	}
 }
@@ -281,8 +281,8 @@ func (f *features) addClock(x *rows.Number, dated bool) {
 // addVector adds the elements of a vector. All vectors of a column are scaled by the same factor.
 func (f *features) addVector(x *rows.Cell) {
 	typical := x.Length
-	if c := f.model.catalog.find(x.Key); c != nil && c.numeric >= 0 {
-		typical = max(f.model.catalog.numeric[c.numeric].Raw.Mean, x.Length/furthest)
+	if c := f.ensemble.catalog.find(x.Key); c != nil && c.numeric >= 0 {
+		typical = max(f.ensemble.catalog.numeric[c.numeric].Raw.Mean, x.Length/furthest)
 	}
 	for _, e := range f.row.Elements[x.From:x.To] {
 		if e.Value != 0 && typical > 0 {
@@ -294,10 +294,10 @@ func (f *features) addVector(x *rows.Cell) {
 // addWords weights the words of a cell by tf-idf, and scales them together. A compound that is unknown
 // does not weaken its words.
 func (f *features) addWords(x *rows.Cell) {
-	m, v := f.model, &f.vectors[0]
+	e, v := f.ensemble, &f.vectors[0]
 	start := len(v.IDs)
 	squares, n := 0.0, 0.0 // the squared length and the number of the words that count
-	all := math.Log(m.rows() + 2)
+	all := math.Log(e.rows() + 2)
 	for i := x.From; i < x.To; i++ {
 		const ahead = 32
 		if (i-x.From)%ahead == 0 {
@@ -305,12 +305,12 @@ func (f *features) addWords(x *rows.Cell) {
 			for j := i; j < min(i+ahead, x.To); j++ {
 				f.hashes = append(f.hashes, f.row.Words[j].Hash)
 			}
-			m.linear.Index().Prefetch(f.hashes)
+			e.linear.Index().Prefetch(f.hashes)
 		}
 
 		w := &f.row.Words[i]
 		id := f.feature(w.Hash, x.Key, "$", w.Text)
-		count := m.linear.Count(id)
+		count := e.linear.Count(id)
 		value := max(all-logOf(count+1), 0)
 		if w.Count > 1 {
 			value *= 1 + logOf(float32(w.Count))

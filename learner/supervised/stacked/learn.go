@@ -24,6 +24,8 @@ type example struct {
 	duplicate bool    // whether the experts have learned the same values before
 	repeated  bool    // whether it belongs to a further pass over the same rows
 
+	inProbation bool // whether it arrives during a probation; see contradiction.go
+
 	// These follow from how it has arrived.
 	class int // the number of its label, or of the range of its target
 	order selected.Order
@@ -39,79 +41,82 @@ type example struct {
 
 // example counts a row, whose label or target has a hash.
 func (m *Model) example(row *rows.Row, s *Scratch, truth uint64) example {
+	e := &m.ensemble
 	print := layers.Scramble(row.Print)
 	x := example{Row: row, truth: deep.Truth{Weight: 1}, surprise: -1}
 	x.kept = row.Encoded
 	if row.Extended {
-		m.rehearsal.kept = s.past.append(append(m.rehearsal.kept[:0], row.Encoded...))
-		x.kept = m.rehearsal.kept
+		m.kept = s.past.append(append(m.kept[:0], row.Encoded...))
+		x.kept = m.kept
 	}
 	x.duplicate, x.repeated = m.repeats.add(print, layers.Scramble(truth))
-	x.random = layers.Scramble(print + uint64(m.rows()))
-	x.priority = shape.Priority(m.rows(), x.random)
+	x.random = layers.Scramble(print + uint64(e.rows()))
+	x.priority = shape.Priority(e.rows(), x.random)
 	x.sampled = x.random%crowdedSample == 0
-	x.feedback.Contradicted = m.surprise.aftermath > 0
+	x.feedback.Contradicted = m.drift.surprise.aftermath > 0
+	x.inProbation = m.drift.surprise.probation > 0
 
 	// The usual weight is the geometric mean, which a few extreme ones hardly change.
-	sum := &m.totals.all[weightsAt]
+	sum := &e.totals.all[weightsAt]
 	if row.Weight != 1 || *sum != 0 {
 		*sum += math.Log(row.Weight)
-		x.truth.Weight = min(row.Weight*math.Exp(-*sum/(m.rows()+1)), deep.MaxWeight)
+		x.truth.Weight = min(row.Weight*math.Exp(-*sum/(e.rows()+1)), deep.MaxWeight)
 	}
 	return x
 }
 
 // LearnLabel learns the label of the row that Begin has answered last with the scratch.
 func (m *Model) LearnLabel(row *rows.Row, s *Scratch, label []byte) {
-	m.dismissNetwork(s)
+	e := &m.ensemble
+	e.dismissNetwork(s)
 	x := m.example(row, s, rows.Hash(0, label))
 	right := m.Find(label)
 	current := right >= 0 && len(s.Scores) == m.Labels() // whether the answer has the model's labels
 	if right < 0 {
 		right = m.AddLabel(label)
 	}
-	x.truth.Label = m.labels.order[right]
-	m.arrive(&x, s, x.truth.Label)
+	x.truth.Label = e.labels.order[right]
+	m.arrivals.arrive(e, &m.rehearsal, &x, s, x.truth.Label)
 
 	// The stack learns first, from answers that the experts gave before they knew the row.
 	if current && m.Labels() > 1 {
-		x.surprise = m.lossOf(s.ablest(), s, x.truth)
+		x.surprise = e.lossOf(s.ablest(), s, x.truth)
 		p := s.Probabilities()
 		x.feedback.Loss = brier(p, right)
 		if x.opinions != &s.opinions {
-			m.stack.blend(&x.opinions.answers, p)
+			e.stack.blend(&x.opinions.answers, p)
 			deep.Softmax(p)
 		}
 		if !x.duplicate && s.duty != resting {
-			m.stack.learnLabel(&x.opinions.answers, p, right, x.truth.Weight, x.stackPace, m.rows())
-			m.solveStack(&x)
+			e.stack.learnLabel(&x.opinions.answers, p, right, x.truth.Weight, x.stackPace, e.rows())
+			e.solveStack(&x)
 		}
 	}
 
 	// Then the columns and the experts learn. The linear model needs a new answer if the features or labels have changed.
 	reshaped := m.observe(&x, s)
 	if reshaped || !current {
-		s.features.set(m, row, true)
-		m.scoreLinear(s)
+		s.features.set(e, row, true)
+		e.scoreLinear(s)
 	}
-	m.stepLabel(s, right, x.truth.Weight*x.pace, x.inLesson)
+	e.stepLabel(s, right, x.truth.Weight*x.pace, x.inLesson)
 	m.finish(&x, s)
 }
 
 // solveStack updates the shares. Within a batch, a model that is no longer young does so only for some rows.
-func (m *Model) solveStack(x *example) {
+func (e *ensemble) solveStack(x *example) {
 	const young = 1024 // rows
-	if x.Batch < promptDelay || m.rows() < young || uint64(m.rows())%promptDelay == 0 {
-		m.stack.solve()
+	if x.Batch < promptDelay || e.rows() < young || uint64(e.rows())%promptDelay == 0 {
+		e.stack.solve()
 	}
 }
 
 // stepLabel lets the linear model learn the label at a place for the row that it has answered. backdated is
 // as in linear.Vector.
-func (m *Model) stepLabel(s *Scratch, right int, weight float64, backdated bool) {
-	labels := m.labels.order
+func (e *ensemble) stepLabel(s *Scratch, right int, weight float64, backdated bool) {
+	labels := e.labels.order
 	s.p = append(s.p[:0], s.answers[0]...)
-	if len(labels) == 1 && len(m.labels.names) == 1 {
+	if len(labels) == 1 && len(e.labels.names) == 1 {
 		s.p = append(s.p, -s.p[0]) // the label to come
 	}
 	deep.Softmax(s.p)
@@ -119,7 +124,7 @@ func (m *Model) stepLabel(s *Scratch, right int, weight float64, backdated bool)
 	v := &s.features.vectors[0]
 	v.Damping = s.features.damping()
 	v.Backdated = backdated
-	m.linear.LearnLabel(v, labels, s.p[:len(labels)], right, weight, m.clock())
+	e.linear.LearnLabel(v, labels, s.p[:len(labels)], right, weight, e.clock())
 }
 
 // ablest returns the expert that fits new rows beside old ones soonest: current weights, of the network if it has answered
@@ -132,14 +137,14 @@ func (s *Scratch) ablest() int {
 }
 
 // lossOf returns the loss of one expert's answer, from 0 to 2.
-func (m *Model) lossOf(expert int, s *Scratch, truth deep.Truth) float64 {
-	if m.regression {
-		off := m.target.Score(truth.Target) - s.outputs[expert]
+func (e *ensemble) lossOf(expert int, s *Scratch, truth deep.Truth) float64 {
+	if e.regression {
+		off := e.target.Score(truth.Target) - s.outputs[expert]
 		return min(off*off, 2)
 	}
 	s.p = append(s.p[:0], s.answers[expert]...)
 	deep.Softmax(s.p)
-	return brier(s.p, slices.Index(m.labels.order, truth.Label))
+	return brier(s.p, slices.Index(e.labels.order, truth.Label))
 }
 
 // brier returns the squared error of some probabilities.
@@ -153,109 +158,96 @@ func brier(p []float64, right int) float64 {
 
 // LearnValue is like LearnLabel for a regression.
 func (m *Model) LearnValue(row *rows.Row, s *Scratch, y float64) {
-	m.dismissNetwork(s)
+	e := &m.ensemble
+	e.dismissNetwork(s)
 	x := m.example(row, s, math.Float64bits(y))
-	t := &m.target
+	t := &e.target
 	x.truth.Target = y
 	rank, bin := 0.0, 0
 	if t.Cuts() > 0 {
 		rank, bin = t.Place(y)
 		off := t.Score(y) - t.Raw.Score(s.Scores[0])
 		x.feedback.Loss = min(off*off, 2)
-		x.surprise = m.lossOf(s.ablest(), s, x.truth)
+		x.surprise = e.lossOf(s.ablest(), s, x.truth)
 	}
-	m.arrive(&x, s, classOf(rank))
+	m.arrivals.arrive(e, &m.rehearsal, &x, s, classOf(rank))
 
 	if !x.duplicate && t.Raw.Deviation > 0 && s.duty != resting {
-		m.fitValue(&x)
-		m.solveStack(&x)
+		e.fitValue(&x)
+		e.solveStack(&x)
 	}
 
 	if t.Follow(y, x.priority, bin, x.feedback) == shape.Moved {
-		m.misfit = true
+		m.rehearsal.misfit = true
 	}
 	if m.observe(&x, s) {
-		s.features.set(m, row, true)
-		m.scoreLinear(s)
+		s.features.set(e, row, true)
+		e.scoreLinear(s)
 	}
 
-	m.learnTrend(&x, s)
-	m.stepValue(s, y, x.truth.Weight)
+	e.learnTrend(&x, s)
+	e.stepValue(s, y, x.truth.Weight)
 	m.finish(&x, s)
 }
 
 // fitValue fits the stack and the trend's coefficients to the opinions about a row's target.
-func (m *Model) fitValue(x *example) {
-	t, rows := &m.target, max(m.rows(), 1)
-	blend, weight := m.fitStack(x.opinions, x.truth, x.stackPace, rows)
-	if !m.trend.Ready() {
+func (e *ensemble) fitValue(x *example) {
+	t, rows := &e.target, max(e.rows(), 1)
+	blend, weight := e.fitStack(x.opinions, x.truth, x.stackPace, rows)
+	if !e.trend.Ready() {
 		return
 	}
 	z, keep := t.Score(x.truth.Target), 1-x.stackPace*fading(rows, 1)
-	stacked, beyond := t.Raw.Score(m.value(0, blend)), x.opinions.overshoot(&t.Raw)
-	continued := stacked + m.trend.reach()*beyond
-	m.trend.damping.learn(beyond, stacked+beyond-z, x.stackPace, keep)
-	m.trend.blending.learn(t.Raw.Score(x.opinions.trend)-continued, z-continued, weight, keep)
+	stacked, beyond := t.Raw.Score(e.value(0, blend)), x.opinions.overshoot(&t.Raw)
+	continued := stacked + e.trend.reach()*beyond
+	e.trend.damping.learn(beyond, stacked+beyond-z, x.stackPace, keep)
+	e.trend.blending.learn(t.Raw.Score(x.opinions.trend)-continued, z-continued, weight, keep)
 }
 
 // fitStack fits the stack to the opinions about a target, after some rows. It returns their earlier blend, which
 // is not limited to the range of the targets, and the weight that the row has had.
-func (m *Model) fitStack(o *opinions, truth deep.Truth, pace, rows float64) (blend, weight float64) {
+func (e *ensemble) fitStack(o *opinions, truth deep.Truth, pace, rows float64) (blend, weight float64) {
 	var sum [1]float64
-	m.stack.blend(&o.answers, sum[:])
-	off := m.target.Score(truth.Target) - m.trend.reach()*o.overshoot(&m.target.Raw) - sum[0]
-	return sum[0], m.stack.learnValue(&o.answers, off, truth.Weight, pace, rows)
+	e.stack.blend(&o.answers, sum[:])
+	off := e.target.Score(truth.Target) - e.trend.reach()*o.overshoot(&e.target.Raw) - sum[0]
+	return sum[0], e.stack.learnValue(&o.answers, off, truth.Weight, pace, rows)
 }
 
 // stepValue lets the linear models learn the target of the row that they have answered.
-func (m *Model) stepValue(s *Scratch, y, weight float64) {
-	for model, target := range m.target.Standardize(y) {
-		m.linear.LearnValue(model, &s.features.vectors[model], clip(target-s.outputs[model*logarithm], shape.LargestError), weight, m.clock())
+func (e *ensemble) stepValue(s *Scratch, y, weight float64) {
+	for model, target := range e.target.Standardize(y) {
+		e.linear.LearnValue(model, &s.features.vectors[model], clip(target-s.outputs[model*logarithm], shape.LargestError), weight, e.clock())
 	}
 }
 
 // finish keeps a row that the linear models have learned, learns earlier ones where necessary, and makes room
 // for further ones.
 func (m *Model) finish(x *example, s *Scratch) {
+	e, r := &m.ensemble, &m.rehearsal
+
 	// The rows of a further pass have been kept, and copies would take the place of other rows. Their losses are too low
 	// to mean anything.
 	if !x.repeated {
 		if x.surprise >= 0 && !x.inRun {
-			m.watchLoss(x)
+			m.drift.watchLoss(e, r, x)
 		}
-		m.keep(x, s)
+		r.keep(e, x, s)
 	}
-	m.recordPast(x, &s.past)
+	m.past.record(e, x, &s.past)
 
 	// Rehearsals keep the earlier rows right, and slow down the learning of the new ones. During the warm-up, the reservoir
 	// may have little else than the burst itself.
+	unsteady := x.order == selected.Burst || m.drift.surprise.probation > 0
 	if x.inLesson {
-		m.rehearseLesson(x, s)
-	} else if m.warmUp == 0 && (x.order == selected.Burst || m.surprise.probation > 0) {
-		m.rehearse(rehearsals, x.random)
+		r.rehearseLesson(e, x, s)
+	} else if r.warmUp == 0 && unsteady {
+		r.rehearse(e, rehearsals, x.random)
 	}
-	m.warmUp = max(m.warmUp-1, 0)
-	m.refit(x.order, x.random)
+	r.warmUp = max(r.warmUp-1, 0)
+	r.refit(e, x.order, x.random)
 
 	if !m.options.Shared { // the servers of a cluster evict together, in a MIX
-		m.evict(m.cutoff(x.Limit))
+		m.budget.evict(e, m.budget.cutoff(&m.state, x.Limit))
 	}
-	m.settled = uint32(m.linear.Index().Len())
-}
-
-// keep gives a row to the reservoir and the network. Its pace is the chance that it gets a step of its own.
-func (m *Model) keep(x *example, s *Scratch) {
-	const bits = 20
-	truth := x.truth
-	truth.Deferred = float64(x.random>>bits%(1<<bits)) >= x.pace*(1<<bits)
-	if truth.Deferred && m.warmUp > 0 { // replays would draw little else
-		return
-	}
-
-	m.reservoir.offer(x.kept, x.truth, layers.Scramble(x.random))
-	skips := s.duty == resting && !x.inLesson // a new label has too few rows to leave any out
-	if m.handles(s) && !skips {
-		s.context = m.context()
-		m.network.Learn(&s.pass, &s.context, &s.features.inputs, truth)
-	}
+	e.settled = uint32(e.linear.Index().Len())
 }

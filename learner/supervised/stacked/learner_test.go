@@ -46,7 +46,7 @@ func (l *learner) read(d *datum.Datum) *rows.Row {
 // learn learns a truth as a label or as a target.
 func (l *learner) learn(d *datum.Datum, truth int) {
 	l.check(l.Begin(l.read(d), &l.scratch, l.shown))
-	if l.regression {
+	if l.ensemble.regression {
 		l.LearnValue(&l.row, &l.scratch, float64(truth))
 		return
 	}
@@ -59,7 +59,7 @@ func (l *learner) learn(d *datum.Datum, truth int) {
 func (l *learner) loss(d *datum.Datum, truth int) float64 {
 	s := &l.scratch
 	l.check(l.Ask(l.read(d), s))
-	if l.regression {
+	if l.ensemble.regression {
 		miss := s.Scores[0] - float64(truth)
 		return miss * miss
 	}

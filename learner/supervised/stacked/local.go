@@ -6,47 +6,36 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked/delay"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked/flat"
+	"github.com/jubatus/jubatus-go/learner/supervised/stacked/rows"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked/selected"
-	"github.com/jubatus/jubatus-go/learner/supervised/stacked/shape"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
 // local is what a server knows about the rows that it has learned itself. It is in checkpoints, but not in models.
 type local struct {
 	repeats   repeats
-	bursts    selected.Detector
-	upload    upload
-	surprise  surprise
-	call      delay.Call
-	delays    delays
-	reservoir reservoir
+	arrivals  arrivals
+	drift     drift
+	dates     dateWatch
+	rehearsal rehearsal
+}
 
-	// probed has the rows of the present probation, and is empty outside of one. They are in the reservoir, too, by chance.
-	probed reservoir
-
-	// warmUp is the number of rows until the reservoir of a loaded model can stand for its earlier rows. Only lessons are rehearsed
-	// until it is 0.
-	warmUp float64
-
-	// misfit is set while the weights have yet to be refitted to a shape that has moved.
-	misfit bool
-	// fitted is the scale of the targets for which the weights are right: that before the present burst, or at its last refit.
-	fitted shape.Scale
-	// refitted is the used part of refitBudget. Each refit adds its rows, and each new row takes one away.
-	refitted float64
+func newLocal(o *Options) local {
+	return local{dates: dateWatch{log: o.Log}, rehearsal: rehearsal{reader: rows.NewReader(o.Declarations)}}
 }
 
 func (l *local) numbers() []*float64 {
-	return []*float64{&l.warmUp, &l.refitted, &l.fitted.Mean, &l.fitted.Deviation, &l.upload.rows}
+	r := &l.rehearsal
+	return []*float64{&r.warmUp, &r.refitted, &r.fitted.Mean, &r.fitted.Deviation, &l.arrivals.upload.rows}
 }
 
 // deleteLabel forgets the label with a number, and its rows.
 func (l *local) deleteLabel(label int) {
-	l.bursts.Delete(label)
-	l.reservoir.erase(label)
-	l.probed.erase(label)
-	if label < len(l.surprise.usual) {
-		l.surprise.usual[label] = usualLoss{}
+	l.arrivals.bursts.Delete(label)
+	l.rehearsal.reservoir.erase(label)
+	l.drift.probed.erase(label)
+	if label < len(l.drift.surprise.usual) {
+		l.drift.surprise.usual[label] = usualLoss{}
 	}
 }
 
@@ -62,27 +51,28 @@ const firstMembers, membersWithoutDelays, localMembers = 4, 10, 12
 // category of the upload, misfit, numbers, call, delays].
 func (m localPart) Pack(b []byte) []byte {
 	r := &m.repeats
-	b = m.surprise.append(mpack.AppendArrayHeader(b, localMembers))
+	b = m.drift.surprise.append(mpack.AppendArrayHeader(b, localMembers))
 	b = flat.Append(flat.Append(b, r.prints), []uint64{r.streak, r.rows, r.fresh})
-	if m.network == nil {
+	if m.ensemble.network == nil {
 		b = mpack.AppendNil(b)
 	} else {
-		b = m.network.AppendState(b)
+		b = m.ensemble.network.AppendState(b)
 	}
-	b = m.probed.append(m.reservoir.append(m.bursts.Append(b)))
-	b = mpack.AppendUint(b, m.upload.category)
-	b = flat.AppendFields(mpack.AppendBool(b, m.misfit), m.local.numbers())
-	return m.delays.append(m.call.Append(b))
+	b = m.drift.probed.append(m.rehearsal.reservoir.append(m.arrivals.bursts.Append(b)))
+	b = mpack.AppendUint(b, m.arrivals.upload.category)
+	b = flat.AppendFields(mpack.AppendBool(b, m.rehearsal.misfit), m.local.numbers())
+	return m.dates.delays.append(m.dates.call.Append(b))
 }
 
 // Unpack changes the network at once, because it has exclusive access.
 func (m localPart) Unpack(r *mpack.Reader, _ engine.Source) (commit func(), err error) {
-	var l local
+	e := &m.ensemble
+	l := newLocal(&m.options)
 	d := mpack.Decode(r)
 	members := d.Array()
 	flat.Require(d, members == firstMembers || members == membersWithoutDelays || members == localMembers)
 	if members > firstMembers {
-		l.surprise = readSurprise(d)
+		l.drift.surprise = readSurprise(d)
 	} else {
 		d.Skip() // the means of another loss
 	}
@@ -90,22 +80,22 @@ func (m localPart) Unpack(r *mpack.Reader, _ engine.Source) (commit func(), err 
 	if flat.Require(d, len(counts) == 3 && (len(prints) == 0 || len(prints) == recentPrints)) {
 		l.repeats = repeats{prints, counts[0], counts[1], counts[2]}
 	}
-	if m.network == nil {
+	if e.network == nil {
 		d.Skip()
 	} else {
-		m.network.ReadState(d, new(m.context()))
+		e.network.ReadState(d, new(e.context()))
 	}
 	if members > firstMembers {
-		known := func(label int) bool { return slices.Contains(m.context().Labels, label) }
-		l.bursts = selected.Read(d)
-		l.reservoir = readReservoir(d, known)
-		l.probed = readReservoir(d, known)
-		l.upload.category = d.Uint64()
-		l.misfit = d.Bool()
+		known := func(label int) bool { return slices.Contains(e.context().Labels, label) }
+		l.arrivals.bursts = selected.Read(d)
+		l.rehearsal.reservoir = readReservoir(d, known)
+		l.drift.probed = readReservoir(d, known)
+		l.arrivals.upload.category = d.Uint64()
+		l.rehearsal.misfit = d.Bool()
 		flat.ReadFields(d, l.numbers(), 1e200)
 	}
 	if members == localMembers {
-		l.call, l.delays = delay.ReadCall(d), readDelays(d)
+		l.dates.call, l.dates.delays = delay.ReadCall(d), readDelays(d)
 	}
 	return func() { m.local = l }, d.Err()
 }

@@ -41,17 +41,17 @@ func (l *lookahead) Resolve(row, next *rows.Row) {
 // Prefetch implements rows.Lookahead.
 func (l *lookahead) Prefetch(next *rows.Row) {
 	l.model.repeats.prefetch(layers.Scramble(next.Print))
-	if l.model.resolved(next) {
-		l.model.linear.PrefetchWeights(next.Features)
+	if l.model.ensemble.resolved(next) {
+		l.model.ensemble.linear.PrefetchWeights(next.Features)
 	}
 }
 
 // End implements rows.Lookahead.
-func (l *lookahead) End() { l.model.linear.Fill(&l.update) }
+func (l *lookahead) End() { l.model.ensemble.linear.Fill(&l.update) }
 
 // resolved reports whether a row has the numbers of its features, and no eviction has changed these since.
-func (m *Model) resolved(row *rows.Row) bool {
-	return row.Numbering != 0 && row.Numbering == m.linear.Index().Numbering()
+func (e *ensemble) resolved(row *rows.Row) bool {
+	return row.Numbering != 0 && row.Numbering == e.linear.Index().Numbering()
 }
 
 // categoryHashes returns the hashes of a row's categories, in the memory of spare.

@@ -3,6 +3,7 @@ package stacked
 import (
 	"bytes"
 	"fmt"
+	"log/slog"
 	"strconv"
 
 	"github.com/jubatus/jubatus-go/internal/cell"
@@ -38,6 +39,16 @@ const (
 	outputBytes  = 1024 // a label's weights in the network, and in its copy for MIX
 )
 
+// budget keeps a model within its memory limit.
+type budget struct {
+	// limit is the most bytes that the model may have, or 0 for any. A row is learned with its own limit instead, which a
+	// journal records.
+	limit    uint64
+	growth   growth
+	evicting bool         // set by the first eviction, so that only that one is logged
+	log      *slog.Logger // may be nil
+}
+
 // growth is what a server needs to predict the size of its features after the next MIX.
 type growth struct {
 	peers float64 // the number of other servers in the last MIX
@@ -61,21 +72,21 @@ func (t *catalog) hasRoom(key string, limit uint64) bool {
 
 // fill returns the memory for features, and the share that they take after the next MIX if each peer adds as
 // many as this server. As much again is left for spare capacity and for diffs.
-func (m *Model) fill(limit uint64) (room, share float64) {
+func (b *budget) fill(s *state, limit uint64) (room, share float64) {
 	if limit == 0 {
 		return 0, 0
 	}
-	room = max(usable(limit)-m.catalog.bytes(), usable(limit)/2) / 2
-	if !m.past.Empty() {
+	room = max(usable(limit)-s.ensemble.catalog.bytes(), usable(limit)/2) / 2
+	if !s.past.Empty() {
 		room -= historyRoom(limit)
 	}
-	size := float64(m.linear.Bytes())
-	return room, (size + m.spread()) / room
+	size := float64(s.ensemble.linear.Bytes())
+	return room, (size + b.spread(&s.ensemble)) / room
 }
 
 // spread returns the bytes that the features have gained since the last MIX, times the number of peers.
-func (m *Model) spread() float64 {
-	return float64(m.growth.peers * max(float64(m.linear.Bytes())-m.growth.mixed, 0))
+func (b *budget) spread(e *ensemble) float64 {
+	return float64(b.growth.peers * max(float64(e.linear.Bytes())-b.growth.mixed, 0))
 }
 
 // admission decides which unknown features of a row are added. The zero value admits none.
@@ -85,12 +96,12 @@ type admission struct {
 }
 
 // admission returns the admission for the next row.
-func (m *Model) admission(row *rows.Row) admission {
-	switch _, share := m.fill(row.Limit); {
-	case share < largeMark && m.spread() < floodBytes:
+func (b *budget) admission(s *state, row *rows.Row) admission {
+	switch _, share := b.fill(s, row.Limit); {
+	case share < largeMark && b.spread(&s.ensemble) < floodBytes:
 		return admission{odds: 1}
 	case share < 1:
-		return admission{admissionOdds, layers.Scramble(row.Print + uint64(m.rows()))}
+		return admission{admissionOdds, layers.Scramble(row.Print + uint64(s.ensemble.rows()))}
 	}
 	return admission{} // the model is full until the next MIX evicts features
 }
@@ -103,36 +114,36 @@ func (a admission) admits(hash uint64) bool {
 }
 
 // cutoff returns the rank below which features must be evicted, or 0.
-func (m *Model) cutoff(limit uint64) linear.Rank {
-	room, share := m.fill(limit)
+func (b *budget) cutoff(s *state, limit uint64) linear.Rank {
+	room, share := b.fill(s, limit)
 	if share < highMark {
 		return 0
 	}
-	return m.linear.Cutoff(int((share-lowMark)*room), 1+int(m.growth.peers))
+	return s.ensemble.linear.Cutoff(int((share-lowMark)*room), 1+int(b.growth.peers))
 }
 
 // evict removes the features below a rank, and counts them in their columns. In a cluster, all servers do that
 // at the same point, so it is no part of their diffs.
-func (m *Model) evict(cutoff linear.Rank) {
+func (b *budget) evict(e *ensemble, cutoff linear.Rank) {
 	if cutoff == 0 {
 		return
 	}
 
-	t := &m.catalog
-	m.linear.Evict(cutoff, func(name []byte) {
-		m.totals.all[evictedAt]++
-		m.totals.common[evictedAt]++
+	t := &e.catalog
+	e.linear.Evict(cutoff, func(name []byte) {
+		e.totals.all[evictedAt]++
+		e.totals.common[evictedAt]++
 		if c := t.owner(name); c != nil {
 			c.tally[lostAt]++
 			c.common[lostAt]++
 		}
 	})
 
-	if !m.evicting && m.options.Log != nil {
-		m.options.Log.Warn(fmt.Sprintf("the model has reached its memory limit (--max_model), and drops the features of least use from now on, "+
+	if !b.evicting && b.log != nil {
+		b.log.Warn(fmt.Sprintf("the model has reached its memory limit (--max_model), and drops the features of least use from now on, "+
 			"mostly of the column %.100q; get_columns counts them", t.mostLost()))
 	}
-	m.evicting = true
+	b.evicting = true
 
 	// The remaining features have new numbers, so those that are cached are wrong.
 	t.stamp = stamps.Add(1)
@@ -153,49 +164,50 @@ func (t *catalog) owner(name []byte) *column {
 }
 
 // skip counts the values of the current row that were not admitted as features.
-func (m *Model) skip(keys []*rows.Key) {
-	m.totals.all[skippedAt] += float64(len(keys))
+func (e *ensemble) skip(keys []*rows.Key) {
+	e.totals.all[skippedAt] += float64(len(keys))
 	for _, key := range keys {
-		if key.Array != nil && m.catalog.find(key) == nil {
+		if key.Array != nil && e.catalog.find(key) == nil {
 			key = key.Array
 		}
-		if c := m.catalog.find(key); c != nil {
+		if c := e.catalog.find(key); c != nil {
 			c.tally[lostAt]++
 		}
 	}
 }
 
 // SetLimit sets the bytes that the model may have; 0 means any. It must be called before the model is used.
-func (m *Model) SetLimit(bytes uint64) { m.limit = bytes }
+func (m *Model) SetLimit(bytes uint64) { m.budget.limit = bytes }
 
 // Overflow returns an error if the labels, which are never evicted, take too much of the limit.
 func (m *Model) Overflow() error {
+	e := &m.ensemble
 	size := 0
-	if m.network != nil {
-		size = outputBytes * min(m.network.Outputs(), m.Labels())
+	if e.network != nil {
+		size = outputBytes * min(e.network.Outputs(), m.Labels())
 	}
-	for _, number := range m.labels.order {
-		size += labelBytes + 3*len(m.labels.names[number])
+	for _, number := range e.labels.order {
+		size += labelBytes + 3*len(e.labels.names[number])
 	}
 
-	if m.limit == 0 || float64(size) < usable(m.limit)/2 {
+	if m.budget.limit == 0 || float64(size) < usable(m.budget.limit)/2 {
 		return nil
 	}
-	return fmt.Errorf("%w: labels must be deleted before it can learn more", outcome.TooManyLabels.With(m.Labels(), m.limit>>20))
+	return fmt.Errorf("%w: labels must be deleted before it can learn more", outcome.TooManyLabels.With(m.Labels(), m.budget.limit>>20))
 }
 
-// memoryStatus reports the keys of get_status about the limit.
-func (m *Model) memoryStatus(set func(key, value string)) {
-	if _, share := m.fill(m.limit); m.limit > 0 {
+// status reports the keys of get_status about the limit.
+func (b *budget) status(s *state, set func(key, value string)) {
+	if _, share := b.fill(s, b.limit); b.limit > 0 {
 		set("features_fill", strconv.FormatFloat(share, 'f', 3, 64))
 	}
-	set("dropped_features", strconv.FormatFloat(m.totals.all[evictedAt], 'f', 0, 64))
-	set("dropped_values", strconv.FormatFloat(m.totals.all[skippedAt], 'f', 0, 64))
-	if !m.past.Empty() {
-		set("history_bytes", strconv.FormatFloat(m.past.Bytes(), 'f', 0, 64))
-		set("dropped_histories", strconv.FormatFloat(m.past.Evicted(), 'f', 0, 64))
+	set("dropped_features", strconv.FormatFloat(s.ensemble.totals.all[evictedAt], 'f', 0, 64))
+	set("dropped_values", strconv.FormatFloat(s.ensemble.totals.all[skippedAt], 'f', 0, 64))
+	if !s.past.Empty() {
+		set("history_bytes", strconv.FormatFloat(s.past.Bytes(), 'f', 0, 64))
+		set("dropped_histories", strconv.FormatFloat(s.past.Evicted(), 'f', 0, 64))
 	}
-	if key := m.catalog.mostLost(); key != "" {
+	if key := s.ensemble.catalog.mostLost(); key != "" {
 		set("dropped_column", key)
 	}
 }

@@ -77,14 +77,14 @@ func (o *Options) readDiff(r *mpack.Reader) (*diff, error) {
 	})
 	x.target = shape.ReadDiff(d)
 	x.stack = readStack(d)
-	x.linear = linear.ReadDiff(d, o.models(), len(x.labels.names))
+	x.linear = linear.ReadDiff(d, models(o.Regression), len(x.labels.names))
 	if o.Regression && d.Err() == nil {
 		x.trend = decodeTrend(d, x.linear.Attachment(constantHash))
 	}
 	if o.Linear {
 		d.Skip()
 	} else {
-		x.network = deep.ReadDiff(d, max(len(x.labels.names), o.models()))
+		x.network = deep.ReadDiff(d, max(len(x.labels.names), models(o.Regression)))
 	}
 	if marks.history {
 		x.subjects, x.history = readSubjects(d), history.ReadDiff(d)
@@ -111,42 +111,44 @@ func (m *Model) ResetVersion() { m.version = 0 }
 func (m *Model) Requeue() { m.waiting = false }
 
 // Unsettled reports whether the model wants another MIX, even without new rows.
-func (m *Model) Unsettled() bool { return m.network != nil && m.network.Unsettled() }
+func (m *Model) Unsettled() bool { return m.ensemble.network != nil && m.ensemble.network.Unsettled() }
 
 // HeldBack reports whether a server may have learned more than its last diff had. A MIX without new rows shares that.
-func (m *Model) HeldBack() bool { return m.network != nil && m.network.HeldBack() }
+func (m *Model) HeldBack() bool { return m.ensemble.network != nil && m.ensemble.network.HeldBack() }
 
 // Diff implements engine.Mixable.
 func (m *Model) Diff(b []byte) []byte {
+	e := &m.ensemble
 	m.waiting = true
 	m.deleted = nil
-	m.totals.sent = m.totals.all
+	e.totals.sent = e.totals.all
 
-	x := diff{version: m.version, nodes: 1, cutoff: m.cutoff(m.limit), totals: m.totals.all, labels: m.labels, stack: m.stack.stackState, linear: m.linear.Diff()}
+	x := diff{version: m.version, nodes: 1, totals: e.totals.all, labels: e.labels, stack: e.stack.stackState, linear: e.linear.Diff()}
+	x.cutoff = m.budget.cutoff(&m.state, m.budget.limit)
 	x.marks = m.marks()
-	x.subjects, x.history = m.past.subjects, m.past.Diff(historyRoom(m.limit))
-	add(x.totals[:], m.totals.common[:], -1)
+	x.subjects, x.history = m.past.subjects, m.past.Diff(historyRoom(m.budget.limit))
+	add(x.totals[:], e.totals.common[:], -1)
 	if x.totals[rowsAt] > 0 {
-		x.target = m.target.Diff()
-		x.trend = m.trend
+		x.target = e.target.Diff()
+		x.trend = e.trend
 	}
 
-	for i := range m.catalog.columns {
-		c := &m.catalog.columns[i]
+	for i := range e.catalog.columns {
+		c := &e.catalog.columns[i]
 		c.sent = c.tally
 		if c.tally == c.common {
 			continue
 		}
-		own := columnDiff{key: m.catalog.keys[i], tally: c.tally, extent: c.extent}
+		own := columnDiff{key: e.catalog.keys[i], tally: c.tally, extent: c.extent}
 		add(own.tally[:], c.common[:], -1)
 		if c.numeric >= 0 {
-			own.shape = m.catalog.numeric[c.numeric].Diff()
+			own.shape = e.catalog.numeric[c.numeric].Diff()
 		}
 		x.columns = append(x.columns, own)
 	}
 
-	if m.network != nil {
-		x.network = m.network.Diff(new(m.context()))
+	if e.network != nil {
+		x.network = e.network.Diff(new(e.context()))
 	}
 	return x.append(b)
 }
@@ -176,13 +178,14 @@ func (m *Model) Put(r *mpack.Reader) (ok bool, err error) { return m.put(r, nil)
 
 // put applies a result. sole has the shapes of its only contributor, or is nil.
 func (m *Model) put(r *mpack.Reader, sole *shapes) (ok bool, err error) {
+	e := &m.ensemble
 	result, err := m.options.readDiff(r)
 	if err != nil || !m.options.Shared || result.version != m.version {
 		return false, err
 	}
 
 	included := m.waiting
-	t := &m.totals
+	t := &e.totals
 	isOwn := sole != nil && included && t.sent[rowsAt] > t.common[rowsAt]
 	settled := advance(t.all[:], t.common[:], t.sent[:], result.totals[:], included)
 	m.putShapes(result, soleContributor{sole, isOwn}, included, settled)
@@ -190,26 +193,26 @@ func (m *Model) put(r *mpack.Reader, sole *shapes) (ok bool, err error) {
 	// Take the trend, the stack and the experts. A server that has learned since its own result has later ones.
 	ahead := isOwn && !settled
 	if result.trend.Ready() && !ahead {
-		m.trend = result.trend
+		e.trend = result.trend
 	}
 	if result.totals[rowsAt] > 0 && !ahead {
-		m.stack.stackState = result.stack
+		e.stack.stackState = result.stack
 	}
 	m.putPast(result, included, ahead)
 	numbers := m.admit(&result.labels)
 	// The weights of a single label are its odds against the next one, which servers must agree on first.
-	if m.regression || result.linear.Wide() || len(result.labels.order) > 1 {
-		m.linear.Put(result.linear, numbers, included, func() {
-			m.evict(result.cutoff)
-			m.growth = growth{max(float64(result.nodes)-1, 0), float64(m.linear.Bytes())}
+	if e.regression || result.linear.Wide() || len(result.labels.order) > 1 {
+		e.linear.Put(result.linear, numbers, included, func() {
+			m.budget.evict(e, result.cutoff)
+			m.budget.growth = growth{max(float64(result.nodes)-1, 0), float64(e.linear.Bytes())}
 		})
 	}
-	if m.network != nil {
-		outdated := sole != nil && (!isOwn || !m.surprise.calm())
-		m.network.Put(result.network, numbers, included, isOwn, outdated)
+	if e.network != nil {
+		outdated := sole != nil && (!isOwn || !m.drift.surprise.calm())
+		e.network.Put(result.network, numbers, included, isOwn, outdated)
 	}
 
-	m.settled = uint32(m.linear.Index().Len())
+	e.settled = uint32(e.linear.Index().Len())
 	m.waiting = false
 	m.deleted = nil
 	m.version++
@@ -237,11 +240,12 @@ type soleContributor struct {
 // putShapes takes the shape of the targets, and the counts and shapes of the columns. included reports whether the result
 // has the server's last diff, and settled whether it has all of the server's rows.
 func (m *Model) putShapes(result *diff, sole soleContributor, included, settled bool) {
+	e := &m.ensemble
 	put := func(t *shape.Tracker, d shape.Diff, settled bool, built func() *shape.Built) {
 		switch {
 		case sole.shapes == nil:
 			moved := t.Put(d, settled)
-			m.misfit = m.misfit || moved
+			m.rehearsal.misfit = m.rehearsal.misfit || moved
 		case sole.isSelf:
 			t.PutOwn(d, settled)
 		default:
@@ -249,22 +253,22 @@ func (m *Model) putShapes(result *diff, sole soleContributor, included, settled 
 		}
 	}
 
-	put(&m.target, result.target, settled, func() *shape.Built { return &sole.target })
+	put(&e.target, result.target, settled, func() *shape.Built { return &sole.target })
 	for i := range result.columns {
 		x := &result.columns[i]
-		c := &m.catalog.columns[m.catalog.enter(x.key)]
+		c := &e.catalog.columns[e.catalog.enter(x.key)]
 		settled := advance(c.tally[:], c.common[:], c.sent[:], x.tally[:], included)
 		c.merge(x.extent)
 		if x.shape.Known() {
-			put(&m.catalog.shape(c, x.key).Tracker, x.shape, settled, func() *shape.Built { return sole.column(x.key) })
+			put(&e.catalog.shape(c, x.key).Tracker, x.shape, settled, func() *shape.Built { return sole.column(x.key) })
 		}
 	}
-	m.catalog.listHidden()
+	e.catalog.listHidden()
 }
 
 // admit adds the labels of a result, and returns the own number for each, or nil for a regression.
 func (m *Model) admit(other *labels) []int {
-	if m.regression {
+	if m.ensemble.regression {
 		return nil
 	}
 	admitted := func([]byte) bool { return true }
@@ -284,7 +288,7 @@ func (m *Model) admit(other *labels) []int {
 			return -1
 		}
 		place := m.AddLabel(name)
-		return m.labels.order[place]
+		return m.ensemble.labels.order[place]
 	})
 }
 
@@ -307,7 +311,8 @@ type fold struct {
 }
 
 func newFold(o *Options, version uint64) *fold {
-	return &fold{options: o, sum: diff{version: version, history: new(history.Diff)}, columns: map[string]int{}, linear: linear.NewFold(o.models())}
+	sum := diff{version: version, history: new(history.Diff)}
+	return &fold{options: o, sum: sum, columns: map[string]int{}, linear: linear.NewFold(models(o.Regression))}
 }
 
 // Add implements engine.Fold.

@@ -27,7 +27,7 @@ func (f *features) addNGramGroup(key *rows.Key, span rows.Span, infix string, sh
 	for i := range list {
 		f.hashes = append(f.hashes, list[i].Hash)
 	}
-	f.model.linear.Index().Prefetch(f.hashes)
+	f.ensemble.linear.Index().Prefetch(f.hashes)
 
 	start := len(v.IDs)
 	for i := range list {
@@ -54,7 +54,7 @@ func (f *features) sequenceWords() map[uint32]string {
 		g := &f.row.NGrams[i]
 		key := g.Key.Name[:min(len(g.Key.Name), maxName)]
 		for _, w := range f.row.Words[g.Sequences.From:g.Sequences.To] {
-			if id := f.model.linear.Index().Find(w.Hash); id != 0 {
+			if id := f.ensemble.linear.Index().Find(w.Hash); id != 0 {
 				names[id] = key + "$" + string(g.WordOf(w.Text))
 			}
 		}

@@ -81,10 +81,10 @@ type pairs struct {
 
 // placeNumbers finds the shapes and the ranks of the row's numbers. In a loop of their own, the searches overlap.
 func (f *features) placeNumbers() {
-	t, list := &f.model.catalog, f.row.Numbers
+	t, list := &f.ensemble.catalog, f.row.Numbers
 	placed, count := slices.Grow(f.numbers[:0], len(list))[:len(list)], 0
 	f.special = f.special[:0]
-	trended := f.model.trend.Ready()
+	trended := f.ensemble.trend.Ready()
 	for i := range list {
 		x := &list[i]
 		c := t.find(x.Key)
@@ -107,8 +107,8 @@ func (f *features) placeNumbers() {
 		if outside && f.adds && x.Time && n.shape.Wild(x.X) {
 			n.neutralize()
 		}
-		if trended && outside && f.model.trend.Deviation(n.shape.Hash) > 0 {
-			n.divide(f.model.trend.robust, !f.adds)
+		if trended && outside && f.ensemble.trend.Deviation(n.shape.Hash) > 0 {
+			n.divide(f.ensemble.trend.robust, !f.adds)
 		}
 		count++
 	}
@@ -150,11 +150,11 @@ func (f *features) addNumbers() {
 		furthestAmount = 100 // the same in a regression, whose target may grow with a number
 		mostFeatures   = 5   // of a number
 	)
-	m, p, v := f.model, &f.pairs, &f.vectors[0]
-	rows := m.rows()
-	value := numberValue * min(1, math.Sqrt(usualNumbers*max(rows, 1)/max(m.totals.all[numbersAt], 1)))
+	e, p, v := f.ensemble, &f.pairs, &f.vectors[0]
+	rows := e.rows()
+	value := numberValue * min(1, math.Sqrt(usualNumbers*max(rows, 1)/max(e.totals.all[numbersAt], 1)))
 	limit := float64(furthest)
-	if m.regression {
+	if e.regression {
 		limit = furthestAmount
 	}
 
@@ -202,7 +202,7 @@ func (f *features) addNumbers() {
 	p.n = factors
 
 	// The model of the target's logarithm gets the scores of the numbers' logarithms.
-	if m.regression {
+	if e.regression {
 		second := &f.vectors[1]
 		second.IDs, second.Values = append(second.IDs, v.IDs...), append(second.Values, v.Values...)
 		factors = 0
@@ -216,7 +216,7 @@ func (f *features) addNumbers() {
 		}
 	}
 
-	for i := 0; i < len(f.numbers) && m.network != nil; i++ {
+	for i := 0; i < len(f.numbers) && e.network != nil; i++ {
 		n := &f.numbers[i]
 		if n.column.counting { // the network would gain little for its time
 			continue
@@ -228,27 +228,27 @@ func (f *features) addNumbers() {
 
 // addProducts adds the products of all pairs of numbers in frequent columns, if there are few.
 func (f *features) addProducts() {
-	m, p := f.model, &f.pairs
+	e, p := f.ensemble, &f.pairs
 	if p.n > linear.MaxFactors {
 		return
 	}
 
 	// A product that was unknown may have been added since, or is to be added now.
-	mayBeKnown := p.known != 0 && (f.adds || p.known != m.linear.Index().Len())
-	if p.stamp != m.catalog.stamp || mayBeKnown || !slices.Equal(p.keys[:p.n], p.cached) {
+	mayBeKnown := p.known != 0 && (f.adds || p.known != e.linear.Index().Len())
+	if p.stamp != e.catalog.stamp || mayBeKnown || !slices.Equal(p.keys[:p.n], p.cached) {
 		f.findProducts()
 	}
-	for model := range m.models() {
+	for model := range models(e.regression) {
 		f.vectors[model].AppendProducts(p.ids, &p.factors[model], p.n, productValue)
 	}
 }
 
 // findProducts looks up the features of the products. Those that are unknown keep their places, with no weights.
 func (f *features) findProducts() {
-	p, index := &f.pairs, f.model.linear.Index()
+	p, index := &f.pairs, f.ensemble.linear.Index()
 	p.cached = append(p.cached[:0], p.keys[:p.n]...)
 	p.ids = p.ids[:0]
-	p.stamp = f.model.catalog.stamp
+	p.stamp = f.ensemble.catalog.stamp
 	p.known = 0
 
 	for i, key := range p.cached {

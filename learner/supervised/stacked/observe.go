@@ -14,10 +14,11 @@ const strayShare = 1.0 / 16
 
 // observe adds a row to the totals and the columns, and reports whether its features have changed.
 func (m *Model) observe(x *example, s *Scratch) (reshaped bool) {
-	t, all := &m.catalog, &m.totals.all
+	e := &m.ensemble
+	t, all := &e.catalog, &e.totals.all
 	all[rowsAt]++
 	all[clockAt]++
-	m.call.Count(x.Batch)
+	m.dates.call.Count(x.Batch)
 	t.counted++
 	t.limit = x.Limit
 	t.strays = 0
@@ -51,8 +52,9 @@ func (m *Model) observe(x *example, s *Scratch) (reshaped bool) {
 		tracker, bin := t.shape(c, n.Key.Name), -1
 		isTime := n.Time || c.hasUnixTimes()
 		if isTime && tracker.Cuts() > 0 && !tracker.Wild(n.X) {
-			switched := m.watchDelay(n.Key.Column, delay.Row{Time: n.X, Class: x.class, Call: m.call})
+			switched := m.dates.watch(t, n.Key.Column, delay.Row{Time: n.X, Class: x.class, Call: m.dates.call})
 			reshaped = reshaped || switched
+			m.rehearsal.misfit = m.rehearsal.misfit || switched
 		}
 		if len(placed) > 0 && placed[0].Number == n {
 			reshaped = reshaped || placed[0].beyond != 0 // the range now includes it
@@ -60,14 +62,14 @@ func (m *Model) observe(x *example, s *Scratch) (reshaped bool) {
 			placed = placed[1:]
 		}
 		if bin >= 0 && !n.Time { // times have no unit that could change
-			change = max(change, m.effect(c, tracker.Follow(n.X, x.priority, bin, x.feedback)))
+			change = max(change, e.effect(c, tracker.Follow(n.X, x.priority, bin, x.feedback)))
 		} else {
-			change = max(change, m.effect(c, tracker.Add(n.X, x.priority)))
+			change = max(change, e.effect(c, tracker.Add(n.X, x.priority)))
 		}
 	}
 
 	// The first number that counts enlarges the constant of all rows, so a stray one must not.
-	if all[numbersAt] > 0 || seen >= strayShare*m.rows() {
+	if all[numbersAt] > 0 || seen >= strayShare*e.rows() {
 		all[numbersAt] += numbers
 	}
 
@@ -76,14 +78,14 @@ func (m *Model) observe(x *example, s *Scratch) (reshaped bool) {
 	}
 
 	all[strayAt] += float64(t.strays)
-	m.skip(s.features.skipped)
-	m.misfit = m.misfit || change == shape.Moved
+	e.skip(s.features.skipped)
+	m.rehearsal.misfit = m.rehearsal.misfit || change == shape.Moved
 	return reshaped || change != shape.Unchanged || len(t.columns) > before
 }
 
 // effect returns what a change of a column's shape means for the model. A rare column is not worth a refit.
-func (m *Model) effect(c *column, change shape.Change) shape.Change {
-	if change == shape.Moved && c.numbers() < frequentShare*m.rows() {
+func (e *ensemble) effect(c *column, change shape.Change) shape.Change {
+	if change == shape.Moved && c.numbers() < frequentShare*e.rows() {
 		return shape.Refined
 	}
 	return change
@@ -91,7 +93,7 @@ func (m *Model) effect(c *column, change shape.Change) shape.Change {
 
 // observeCell adds a cell to its column, and returns what that has done to the shape of its vectors' lengths.
 func (m *Model) observeCell(v *rows.Cell, x *example) shape.Change {
-	t := &m.catalog
+	t := &m.ensemble.catalog
 	// An unknown cell is a reading that resolve has rejected. A category has been counted with the others.
 	if v.Kind == cell.Unknown || v.Kind == cell.Category {
 		return shape.Unchanged

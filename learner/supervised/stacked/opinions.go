@@ -31,25 +31,26 @@ const maxOpinionLabels = 64
 // Predict is like Ask for a row whose label comes later. It returns the row's Memo for then:
 // [rows, hash of the labels, answers, scale and trend of a regression], followed by the row's past.
 func (m *Model) Predict(row *rows.Row, s *Scratch) (memo []byte, err error) {
+	e := &m.ensemble
 	if err := m.prepare(row, s, false); err != nil {
 		return nil, err
 	}
-	m.consult(s, true)
+	e.consult(s, true)
 
-	memo = mpack.AppendFloat64(mpack.AppendArrayHeader(nil, 4), m.rows())
+	memo = mpack.AppendFloat64(mpack.AppendArrayHeader(nil, 4), e.rows())
 	var answers []float32
 	var values []float64
 	var labels uint64
 	if m.Labels() <= maxOpinionLabels {
-		labels = m.labelsHash()
-		for _, k := range m.stack.members {
+		labels = e.labelsHash()
+		for _, k := range e.stack.members {
 			for _, x := range s.answers[k] {
 				answers = append(answers, float32(x))
 			}
 		}
 	}
-	if m.regression {
-		values = []float64{m.target.Raw.Mean, m.target.Raw.Deviation, s.trend, s.beyond}
+	if e.regression {
+		values = []float64{e.target.Raw.Mean, e.target.Raw.Deviation, s.trend, s.beyond}
 	}
 	memo = flat.Append(flat.Append(mpack.AppendUint(memo, labels), answers), values)
 	if row.Extended {
@@ -67,16 +68,16 @@ func pastInMemo(memo []byte) []byte {
 	return r.Rest()
 }
 
-func (m *Model) labelsHash() (hash uint64) {
-	for place := range m.Labels() {
-		hash = rows.Hash(hash, []byte(m.Label(place)))
+func (e *ensemble) labelsHash() (hash uint64) {
+	for _, label := range e.labels.order {
+		hash = rows.Hash(hash, []byte(e.labels.names[label]))
 	}
 	return hash
 }
 
 // remember returns the opinions in a memo of Predict, and how many rows the model has learned since. If the memo
 // is empty or does not fit the model any more, it returns the present opinions of the scratch.
-func (m *Model) remember(memo []byte, s *Scratch) (o *opinions, delay float64) {
+func (e *ensemble) remember(memo []byte, s *Scratch) (o *opinions, delay float64) {
 	if len(memo) == 0 {
 		return &s.opinions, 0
 	}
@@ -87,29 +88,29 @@ func (m *Model) remember(memo []byte, s *Scratch) (o *opinions, delay float64) {
 	labels := d.Uint64()
 	answers := flat.Within[float32](d, 1e9)
 	var values [4]float64
-	if m.regression {
+	if e.regression {
 		flat.Fill(d, values[:], math.MaxFloat64)
 	}
 
 	// A negative delay means that the model was replaced. And one that has since learned much of what it knows has other
 	// strengths by now.
 	n := len(s.Scores)
-	delay = m.rows() - learned
+	delay = e.rows() - learned
 	outdated := delay < 0 || learned < 2*delay+2
-	complete := d.Err() == nil && len(answers) == n*len(m.stack.members)
-	if outdated || !complete || labels != m.labelsHash() {
+	complete := d.Err() == nil && len(answers) == n*len(e.stack.members)
+	if outdated || !complete || labels != e.labelsHash() {
 		return &s.opinions, delay
 	}
 
 	o = &s.earlier
 	o.trend, o.beyond = values[2], values[3]
-	for i, k := range m.stack.members {
+	for i, k := range e.stack.members {
 		o.answers[k] = o.answers[k][:0]
 		for _, x := range answers[i*n:][:n] {
 			o.answers[k] = append(o.answers[k], float64(x))
 		}
-		if m.regression { // the scale of the targets has changed since
-			o.answers[k][0] = m.target.Raw.Score(m.target.Plausible(values[0] + o.answers[k][0]*values[1]))
+		if e.regression { // the scale of the targets has changed since
+			o.answers[k][0] = e.target.Raw.Score(e.target.Plausible(values[0] + o.answers[k][0]*values[1]))
 		}
 	}
 	return o, delay

@@ -17,16 +17,17 @@ import (
 
 // Pack implements engine.Part. docs/internals/formats.md has the layout.
 func (m *Model) Pack(b []byte) []byte {
-	common := m.totals.common
+	e := &m.ensemble
+	common := e.totals.common
 	if !m.options.Shared { // a server without MIX does not keep the common counts up to date
-		common = m.totals.all
+		common = e.totals.all
 	}
 	marks := m.marks()
 	b = mpack.AppendUint(marks.appendHeader(b, 13), m.version)
-	b = flat.Append(b, []float64{m.growth.peers, m.growth.mixed})
-	b = m.labels.append(flat.Append(flat.Append(b, m.totals.all[:]), common[:]))
+	b = flat.Append(b, []float64{m.budget.growth.peers, m.budget.growth.mixed})
+	b = e.labels.append(flat.Append(flat.Append(b, e.totals.all[:]), common[:]))
 
-	t := &m.catalog
+	t := &e.catalog
 	b = mpack.AppendArrayHeader(b, len(t.columns))
 	for i := range t.columns {
 		c := &t.columns[i]
@@ -42,12 +43,12 @@ func (m *Model) Pack(b []byte) []byte {
 		b = t.numeric[i].Append(b, nil)
 	}
 
-	b = m.target.Append(b, m.trend.encode())
-	b = m.linear.Pack(flat.Append(b, m.stack.numbers()))
-	if m.network == nil {
+	b = e.target.Append(b, e.trend.encode())
+	b = e.linear.Pack(flat.Append(b, e.stack.numbers()))
+	if e.network == nil {
 		b = mpack.AppendNil(b)
 	} else {
-		b = m.network.Pack(b)
+		b = e.network.Pack(b)
 	}
 	b = m.frequent.AppendDiff(m.frequent.AppendCommon(b))
 	if marks.history {
@@ -60,31 +61,33 @@ func (m *Model) Pack(b []byte) []byte {
 // since the last MIX. The next one has that, too, and does not count it again.
 func (m *Model) Unpack(r *mpack.Reader, from engine.Source) (commit func(), err error) {
 	o, s := &m.options, m.empty()
+	e := &s.ensemble
 	common := from == engine.FromPeer // whether to leave out the counts since the last MIX
 
 	d := mpack.Decode(r)
 	marks := readHeader(d, 13)
 	s.hadNGrams = marks.ngrams
 	version := d.Uint64()
+	var stored growth
 	var grown [2]float64
 	flat.Fill(d, grown[:], largestCount)
 	if flat.Require(d, grown[0] >= 0 && grown[0] <= math.MaxUint32) && o.Shared {
-		s.growth = growth{grown[0], grown[1]}
+		stored = growth{grown[0], grown[1]}
 	}
-	s.totals.all, s.totals.common = readTotals(d), readTotals(d)
+	e.totals.all, e.totals.common = readTotals(d), readTotals(d)
 	if common {
-		s.totals.all = s.totals.common
+		e.totals.all = e.totals.common
 	}
 
-	s.labels = o.readLabels(d)
-	s.catalog.read(d, common)
-	s.trend = decodeTrend(d, s.target.Read(d))
-	s.stack.stackState = readStack(d)
-	s.linear = linear.Unpack(d, o.models(), len(s.labels.names), o.Shared, common)
+	e.labels = o.readLabels(d)
+	e.catalog.read(d, common)
+	e.trend = decodeTrend(d, e.target.Read(d))
+	e.stack.stackState = readStack(d)
+	e.linear = linear.Unpack(d, models(o.Regression), len(e.labels.names), o.Shared, common)
 	if o.Linear {
 		d.Skip()
 	} else {
-		s.network = deep.Unpack(d, max(len(s.labels.names), o.models()), o.Shared, common)
+		e.network = deep.Unpack(d, max(len(e.labels.names), models(o.Regression)), o.Shared, common)
 	}
 	frequent := shared.New(columns.Frequents)
 	frequent.ReadCommon(d)
@@ -96,13 +99,14 @@ func (m *Model) Unpack(r *mpack.Reader, from engine.Source) (commit func(), err 
 		return nil, fmt.Errorf("adaptive model: %w", err)
 	}
 
-	s.settled = uint32(s.linear.Index().Len())
+	e.settled = uint32(e.linear.Index().Len())
 	if !o.Shared {
 		version = 0
 	}
 	return func() {
 		m.frequent.Replace(frequent)
 		m.state = s
+		m.budget.growth = stored
 		m.version = version
 		m.waiting = false
 	}, nil

@@ -72,7 +72,7 @@ func (m *Model) addPast(row *rows.Row, s *pastScratch, learns bool) {
 		s.read(pastInMemo(row.Memo))
 	} else if !s.again {
 		for id := range idsOf(row) {
-			m.describeID(id, row, s)
+			m.past.describeID(&m.ensemble, id, row, s)
 		}
 	}
 	row.Extend(s.numbers)
@@ -83,14 +83,14 @@ func (m *Model) isLearnedEvent(row *rows.Row) bool {
 	if !m.repeats.has(layers.Scramble(row.Print)) {
 		return false
 	}
-	_, timed := m.catalog.eventTime(row)
+	_, timed := m.ensemble.catalog.eventTime(row)
 	return timed || m.repeats.streak >= chance
 }
 
 // describeID adds the numbers that describe the past of an id. Each takes about a twentieth of a row's time, so those that
 // would say little are left out.
-func (m *Model) describeID(c *rows.Category, row *rows.Row, s *pastScratch) {
-	id, column, table := history.ID(c.Hash), c.Key.Name, &m.past.Table
+func (p *past) describeID(e *ensemble, c *rows.Category, row *rows.Row, s *pastScratch) {
+	id, column, table := history.ID(c.Hash), c.Key.Name, &p.Table
 	examples, known := table.Past(id, history.Examples)
 	counts := examples.Sums()
 	s.add(pastKey{column, "count", spanNames[history.Months], ""}, math.Log1p(max(counts[history.Months], 0)))
@@ -106,7 +106,7 @@ func (m *Model) describeID(c *rows.Category, row *rows.Row, s *pastScratch) {
 		s.add(pastKey{column, "count", spanNames[shortest], ""}, math.Log1p(counts[shortest]))
 	}
 
-	if m.regression {
+	if e.regression {
 		targets, _ := table.Past(id, targetSeries)
 		means := targets.Per(&examples)
 		for span := shortest; span < history.Spans; span++ {
@@ -115,7 +115,7 @@ func (m *Model) describeID(c *rows.Category, row *rows.Row, s *pastScratch) {
 	}
 
 	// Most ids have never had a rare label. They get only one rate, so that their zeros do not take the ranks of the others.
-	for _, label := range m.past.labels {
+	for _, label := range p.labels {
 		hits, has := table.Past(id, labelSeries(label))
 		rates, first := hits.Per(&examples), history.Years
 		if has {
@@ -126,7 +126,7 @@ func (m *Model) describeID(c *rows.Category, row *rows.Row, s *pastScratch) {
 		}
 	}
 
-	for n := range m.past.amountsOf(row) {
+	for n := range p.amountsOf(row) {
 		sums, _ := table.Past(id, amountSeries(n.Key))
 		present, _ := table.Past(id, presenceSeries(n.Key))
 		if usual := sums.Per(&present)[history.Months]; usual > 0 {

@@ -108,12 +108,12 @@ func TestNoPastHasItsOwnOrALaterLabel(t *testing.T) {
 	memo, err := l.Predict(l.read(waiting), &l.scratch)
 	l.check(err)
 	fraud := purchase(503, "new", 12)
-	l.reservoir = reservoir{}
+	l.rehearsal.reservoir = reservoir{}
 	l.learn(fraud, 1)
 	expectClean("in the example", &l.row)
 
-	kept := l.reservoir.rows[len(l.reservoir.rows)-1]
-	if !l.reread(kept.datum, nil) || !bytes.HasPrefix(kept.datum, fraud.Append(nil)) {
+	kept := l.rehearsal.reservoir.rows[len(l.rehearsal.reservoir.rows)-1]
+	if !l.rehearsal.reread(&l.ensemble, kept.datum, nil) || !bytes.HasPrefix(kept.datum, fraud.Append(nil)) {
 		t.Fatal("the example is not kept")
 	}
 	expectClean("in a rehearsal", &l.rehearsal.row)
@@ -176,7 +176,7 @@ func TestTimeOfTheEvent(t *testing.T) {
 		d.AddString("release", "2030-01-01")
 		l.learn(d, 0)
 	}
-	if got, _ := l.catalog.eventTime(&l.row); got != float64(now.Unix()) {
+	if got, _ := l.ensemble.catalog.eventTime(&l.row); got != float64(now.Unix()) {
 		t.Errorf("the event is at %v, want %v", time.Unix(int64(got), 0).UTC(), now)
 	}
 }

@@ -21,14 +21,14 @@ func amountSeries(key *rows.Key) history.Series { return history.SeriesOf(derive
 // presenceSeries counts the examples that have had a number.
 func presenceSeries(key *rows.Key) history.Series { return history.SeriesOf(derived(key, 1)) }
 
-// recordPast adds a learned example to the history of its ids.
-func (m *Model) recordPast(x *example, s *pastScratch) {
+// record adds a learned example to the history of its ids.
+func (p *past) record(e *ensemble, x *example, s *pastScratch) {
 	if !x.HasIDs || s.again {
 		return
 	}
-	m.chooseSubjects()
-	table, room := &m.past.Table, historyRoom(x.Limit)
-	if time, ok := m.catalog.eventTime(x.Row); ok {
+	p.chooseSubjects(e)
+	table, room := &p.Table, historyRoom(x.Limit)
+	if time, ok := e.catalog.eventTime(x.Row); ok {
 		table.Advance(time)
 	} else {
 		table.Tick()
@@ -36,24 +36,24 @@ func (m *Model) recordPast(x *example, s *pastScratch) {
 
 	for c := range idsOf(x.Row) {
 		if id := history.ID(c.Hash); table.Admits(id, room) {
-			m.recordID(id, x)
+			p.recordID(e, id, x)
 		}
 	}
-	if !m.options.Shared { // the servers of a cluster evict together, in a MIX
+	if !p.Shared { // the servers of a cluster evict together, in a MIX
 		table.Evict(room)
 	}
 }
 
-func (m *Model) recordID(id history.ID, x *example) {
-	table, weight := &m.past.Table, x.truth.Weight
+func (p *past) recordID(e *ensemble, id history.ID, x *example) {
+	table, weight := &p.Table, x.truth.Weight
 	table.Add(id, history.Examples, weight)
-	if m.regression {
-		table.Add(id, targetSeries, weight*m.target.Plausible(x.truth.Target))
-	} else if label := m.labels.names[x.truth.Label]; slices.Contains(m.past.labels, label) {
+	if e.regression {
+		table.Add(id, targetSeries, weight*e.target.Plausible(x.truth.Target))
+	} else if label := e.labels.names[x.truth.Label]; slices.Contains(p.labels, label) {
 		table.Add(id, labelSeries(label), weight)
 	}
 
-	for n := range m.past.amountsOf(x.Row) {
+	for n := range p.amountsOf(x.Row) {
 		table.Add(id, amountSeries(n.Key), weight*math.Abs(n.X))
 		table.Add(id, presenceSeries(n.Key), weight)
 	}

@@ -4,26 +4,58 @@ import (
 	"iter"
 	"slices"
 
+	"github.com/jubatus/jubatus-go/learner/kernels/layers"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked/deep"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked/rows"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked/selected"
+	"github.com/jubatus/jubatus-go/learner/supervised/stacked/shape"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// rehearsal is reusable memory for rows of the reservoir.
+// rehearsal keeps a sample of the learned rows, and lets an ensemble learn them again.
 type rehearsal struct {
+	reservoir reservoir
+
+	// warmUp is the number of rows until the reservoir of a loaded model can stand for its earlier rows. Only lessons are rehearsed
+	// until it is 0.
+	warmUp float64
+
+	// misfit is set while the weights have yet to be refitted to a shape that has moved.
+	misfit bool
+	// fitted is the scale of the targets for which the weights are right: that before the present burst, or at its last refit.
+	fitted shape.Scale
+	// refitted is the used part of refitBudget. Each refit adds its rows, and each new row takes one away.
+	refitted float64
+
+	// The rest is only reusable memory.
 	reader  *rows.Reader
 	row     rows.Row
 	scratch Scratch
-	kept    []byte // the row that is being learned, with its past
+}
+
+// keep gives a row to the reservoir and the network. Its pace is the chance that it gets a step of its own.
+func (r *rehearsal) keep(e *ensemble, x *example, s *Scratch) {
+	const bits = 20
+	truth := x.truth
+	truth.Deferred = float64(x.random>>bits%(1<<bits)) >= x.pace*(1<<bits)
+	if truth.Deferred && r.warmUp > 0 { // replays would draw little else
+		return
+	}
+
+	r.reservoir.offer(x.kept, x.truth, layers.Scramble(x.random))
+	skips := s.duty == resting && !x.inLesson // a new label has too few rows to leave any out
+	if e.handles(s) && !skips {
+		s.context = e.context()
+		e.network.Learn(&s.pass, &s.context, &s.features.inputs, truth)
+	}
 }
 
 // recall yields the truths of some kept rows, each with a scratch that has the answers of the linear models.
 // convert may change their numbers, or is nil.
-func (m *Model) recall(list iter.Seq[keptRow], convert func(*rows.Number)) iter.Seq2[deep.Truth, *Scratch] {
+func (r *rehearsal) recall(e *ensemble, list iter.Seq[keptRow], convert func(*rows.Number)) iter.Seq2[deep.Truth, *Scratch] {
 	return func(yield func(deep.Truth, *Scratch) bool) {
 		for kept := range list {
-			if m.reread(kept.datum, convert) && !yield(kept.Truth, &m.rehearsal.scratch) {
+			if r.reread(e, kept.datum, convert) && !yield(kept.Truth, &r.scratch) {
 				return
 			}
 		}
@@ -31,9 +63,9 @@ func (m *Model) recall(list iter.Seq[keptRow], convert func(*rows.Number)) iter.
 }
 
 // reread prepares the rehearsal's scratch for a datum. It fails if a vector no longer fits its column.
-func (m *Model) reread(datum []byte, convert func(*rows.Number)) (ok bool) {
-	r, from := &m.rehearsal, mpack.NewReader(datum)
-	if r.reader.Read(nil, &from, &r.row) != nil || m.catalog.resolve(&r.row) != nil {
+func (r *rehearsal) reread(e *ensemble, datum []byte, convert func(*rows.Number)) (ok bool) {
+	from := mpack.NewReader(datum)
+	if r.reader.Read(nil, &from, &r.row) != nil || e.catalog.resolve(&r.row) != nil {
 		return false
 	}
 	if r.row.HasIDs {
@@ -43,31 +75,31 @@ func (m *Model) reread(datum []byte, convert func(*rows.Number)) (ok bool) {
 	for i := 0; i < len(r.row.Numbers) && convert != nil; i++ {
 		convert(&r.row.Numbers[i])
 	}
-	r.scratch.features.set(m, &r.row, true) // this scratch admits no new values
+	r.scratch.features.set(e, &r.row, true) // this scratch admits no new values
 	r.scratch.features.vectors[0].Rehearsed = true
-	m.scoreLinear(&r.scratch)
+	e.scoreLinear(&r.scratch)
 	return true
 }
 
 // rehearse lets the linear models learn n rows of the reservoir again.
-func (m *Model) rehearse(n int, seed uint64) {
-	for truth, s := range m.recall(m.reservoir.sample(n, seed), nil) {
-		if m.regression {
-			m.stepValue(s, truth.Target, truth.Weight)
+func (r *rehearsal) rehearse(e *ensemble, n int, seed uint64) {
+	for truth, s := range r.recall(e, r.reservoir.sample(n, seed), nil) {
+		if e.regression {
+			e.stepValue(s, truth.Target, truth.Weight)
 		} else {
-			m.stepLabel(s, slices.Index(m.labels.order, truth.Label), truth.Weight, false)
+			e.stepLabel(s, slices.Index(e.labels.order, truth.Label), truth.Weight, false)
 		}
 	}
 }
 
 // rehearseLesson lets both experts learn earlier rows again, after they have learned one of a lesson with a scratch.
-func (m *Model) rehearseLesson(x *example, s *Scratch) {
-	for truth, kept := range m.recall(m.reservoir.sample(lessonRehearsals, x.random), nil) {
-		m.stepLabel(kept, slices.Index(m.labels.order, truth.Label), truth.Weight, true)
+func (r *rehearsal) rehearseLesson(e *ensemble, x *example, s *Scratch) {
+	for truth, kept := range r.recall(e, r.reservoir.sample(lessonRehearsals, x.random), nil) {
+		e.stepLabel(kept, slices.Index(e.labels.order, truth.Label), truth.Weight, true)
 	}
-	if m.handles(s) {
-		s.context = m.context()
-		m.network.Rehearse(&s.pass, &s.context, lessonReplays, x.random)
+	if e.handles(s) {
+		s.context = e.context()
+		e.network.Rehearse(&s.pass, &s.context, lessonReplays, x.random)
 	}
 }
 
@@ -79,54 +111,54 @@ const fewestRefitRows, mostRefitRows = 128, 1024
 
 // refit adapts the weights to shapes that have moved, by learning earlier rows again. Without that, the answers
 // for all rows that are unlike the next ones would be wrong. A refit beyond the budget is postponed.
-func (m *Model) refit(order selected.Order, seed uint64) {
-	m.refitted = max(m.refitted-1, 0)
+func (r *rehearsal) refit(e *ensemble, order selected.Order, seed uint64) {
+	r.refitted = max(r.refitted-1, 0)
 
 	// Mixed rows soon make up for a small change of the targets' scale, but those of a burst do not.
 	if order != selected.Burst {
-		m.fitted = m.target.Raw
-	} else if m.scaleHasShifted() {
-		m.misfit = true
+		r.fitted = e.target.Raw
+	} else if r.scaleHasShifted(e) {
+		r.misfit = true
 	}
-	if !m.misfit || m.refitted > refitBudget {
+	if !r.misfit || r.refitted > refitBudget {
 		return
 	}
 
-	m.misfit = false
-	m.fitted = m.target.Raw
-	n := min(len(m.reservoir.rows), mostRefitRows)
+	r.misfit = false
+	r.fitted = e.target.Raw
+	n := min(len(r.reservoir.rows), mostRefitRows)
 	if n < fewestRefitRows {
 		return
 	}
 
 	// Refit the experts.
-	m.refitted += float64(n)
-	if m.network != nil {
-		m.network.Refit(new(m.context()), 4*n)
+	r.refitted += float64(n)
+	if e.network != nil {
+		e.network.Refit(new(e.context()), 4*n)
 	}
 	if order == selected.Series { // the linear models follow its latest rows, and earlier ones would set them back
 		return
 	}
-	m.rehearse(2*n, seed)
+	r.rehearse(e, 2*n, seed)
 
 	// Refit the stack. That of a classifier stays, because rows that the experts know would make it overconfident.
-	if m.target.Raw.Deviation == 0 {
+	if e.target.Raw.Deviation == 0 {
 		return
 	}
-	m.stack.fade(0) // its sums are in the earlier scale
+	e.stack.fade(0) // its sums are in the earlier scale
 	age := 1.0
-	for truth, s := range m.recall(m.reservoir.sample(n/4, ^seed), nil) {
-		m.consult(s, true)
-		m.fitStack(&s.opinions, truth, 1, age)
-		m.stack.solve()
+	for truth, s := range r.recall(e, r.reservoir.sample(n/4, ^seed), nil) {
+		e.consult(s, true)
+		e.fitStack(&s.opinions, truth, 1, age)
+		e.stack.solve()
 		age += noiseShare
 	}
 }
 
 // scaleHasShifted reports whether the scale of the targets has moved so far since the last fit that the estimates suffer: by
 // at least half of their usual error. The trend does not depend on that scale, so its share of the estimates does not count.
-func (m *Model) scaleHasShifted() bool {
+func (r *rehearsal) scaleHasShifted(e *ensemble) bool {
 	const negligible = 0.03 // deviations
-	shift := m.target.Raw.Distance(&m.fitted) * (1 - m.trend.share())
-	return shift > negligible && 4*shift*shift > m.stack.noise
+	shift := e.target.Raw.Distance(&r.fitted) * (1 - e.trend.share())
+	return shift > negligible && 4*shift*shift > e.stack.noise
 }

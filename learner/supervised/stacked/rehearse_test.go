@@ -26,7 +26,7 @@ func TestRefitsStayWithinTheirBudget(t *testing.T) {
 			t.Fatal(err)
 		}
 		m.LearnValue(&row, &s, math.Exp(float64(i)/50))
-		most = max(most, m.refitted)
+		most = max(most, m.rehearsal.refitted)
 	}
 
 	if most <= refitBudget || most > refitBudget+mostRefitRows {

@@ -22,11 +22,12 @@ const (
 
 // networkDuty returns that for the next row. The network works while the data may have changed.
 func (m *Model) networkDuty() duty {
-	settled := m.rows() > restingRows && m.surprise.calm()
+	e := &m.ensemble
+	settled := e.rows() > restingRows && m.drift.surprise.calm()
 	switch {
-	case m.network == nil || !settled || m.stack.networkShare() >= restingShare:
+	case e.network == nil || !settled || e.stack.networkShare() >= restingShare:
 		return working
-	case layers.Scramble(uint64(m.rows()))%restingSample == 0:
+	case layers.Scramble(uint64(e.rows()))%restingSample == 0:
 		return sampled
 	}
 	return resting
@@ -34,9 +35,9 @@ func (m *Model) networkDuty() duty {
 
 // dismissNetwork takes the opinion of a resting network out of an answer that was shown. The model then learns the same
 // as in a replay, which shows no answer.
-func (m *Model) dismissNetwork(s *Scratch) {
+func (e *ensemble) dismissNetwork(s *Scratch) {
 	if s.duty == resting && s.consulted {
 		s.consulted = false
-		m.blend(s, true)
+		e.blend(s, true)
 	}
 }

@@ -16,38 +16,38 @@ import (
 const restockRows = 512
 
 // restock adds synthetic rows to the reservoir and the network, if these lack much of what a classifier has learned.
-func (m *Model) restock(seed uint64) {
-	complete := float64(m.reservoir.offered) >= min(m.rows(), reservoirRows)
-	if complete || m.refitted > refitBudget {
+func (r *rehearsal) restock(e *ensemble, seed uint64) {
+	complete := float64(r.reservoir.offered) >= min(e.rows(), reservoirRows)
+	if complete || r.refitted > refitBudget {
 		return
 	}
-	lacking, total := m.lackingRows()
-	if total < min(m.rows(), restockRows)/4 {
+	lacking, total := r.lackingRows(e)
+	if total < min(e.rows(), restockRows)/4 {
 		return
 	}
 
 	const candidates = 2 * restockRows
-	m.refitted += candidates
-	s := &m.rehearsal.scratch
-	for i, x := range m.labelSynthetic(m.synthesize(candidates, seed)) {
+	r.refitted += candidates
+	s := &r.scratch
+	for i, x := range r.labelSynthetic(e, e.synthesize(candidates, seed)) {
 		if lacking[x.Label] < 0.5 {
 			continue
 		}
 		lacking[x.Label]--
-		m.reservoir.offer(x.datum, x.Truth, layers.Scramble(uint64(i)))
-		if m.reread(x.datum, nil) && m.handles(s) {
-			m.network.Remember(&s.features.inputs, x.Truth)
+		r.reservoir.offer(x.datum, x.Truth, layers.Scramble(uint64(i)))
+		if r.reread(e, x.datum, nil) && e.handles(s) {
+			e.network.Remember(&s.features.inputs, x.Truth)
 		}
 	}
 }
 
 // lackingRows returns how many rows the reservoir lacks for each label to have its share of restockRows, and their sum.
-func (m *Model) lackingRows() (byLabel []float64, total float64) {
-	byLabel = make([]float64, len(m.labels.names))
-	for _, label := range m.labels.order {
-		byLabel[label] = m.examplesOf(label) * min(restockRows/m.rows(), 1)
+func (r *rehearsal) lackingRows(e *ensemble) (byLabel []float64, total float64) {
+	byLabel = make([]float64, len(e.labels.names))
+	for _, label := range e.labels.order {
+		byLabel[label] = e.examplesOf(label) * min(restockRows/e.rows(), 1)
 	}
-	for _, x := range m.reservoir.rows {
+	for _, x := range r.reservoir.rows {
 		byLabel[x.Label]--
 	}
 
@@ -59,7 +59,7 @@ func (m *Model) lackingRows() (byLabel []float64, total float64) {
 
 // labelSynthetic returns some data with their most probable labels, the most useful first. Doubtful ones would teach
 // wrong labels, and obvious ones would not show where a label ends.
-func (m *Model) labelSynthetic(data [][]byte) []keptRow {
+func (r *rehearsal) labelSynthetic(e *ensemble, data [][]byte) []keptRow {
 	const ideal = 0.7 // probability
 	type answered struct {
 		keptRow
@@ -67,15 +67,15 @@ func (m *Model) labelSynthetic(data [][]byte) []keptRow {
 	}
 
 	var all []answered
-	s := &m.rehearsal.scratch
+	s := &r.scratch
 	for _, datum := range data {
-		if !m.reread(datum, nil) {
+		if !r.reread(e, datum, nil) {
 			continue
 		}
-		m.consult(s, false)
+		e.consult(s, false)
 		p := s.Probabilities()
 		best := max(slices.Index(p, slices.Max(p)), 0) // extreme weights in a file could yield NaN
-		truth := deep.Truth{Label: m.labels.order[best], Weight: 1}
+		truth := deep.Truth{Label: e.labels.order[best], Weight: 1}
 		all = append(all, answered{keptRow{datum, truth}, math.Abs(p[best] - ideal)})
 	}
 	slices.SortStableFunc(all, func(a, b answered) int { return cmp.Compare(a.distance, b.distance) })

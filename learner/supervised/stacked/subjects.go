@@ -40,11 +40,11 @@ func (s *subjects) amountsOf(row *rows.Row) iter.Seq[*rows.Number] {
 }
 
 // chooseSubjects revises the subjects now and then, and for each row while few labels are known.
-func (m *Model) chooseSubjects() {
+func (p *past) chooseSubjects(e *ensemble) {
 	const young, period = 256, 256 // rows
-	lacksLabel := !m.regression && len(m.past.labels) < min(m.Labels()-1, maxSubjects)
-	if lacksLabel || m.rows() < young || m.past.Empty() || uint64(m.rows())%period == 0 {
-		m.past.subjects = subjects{m.rareLabels(), m.catalog.amounts(m.past.amounts)}
+	lacksLabel := !e.regression && len(p.labels) < min(len(e.labels.order)-1, maxSubjects)
+	if lacksLabel || e.rows() < young || p.Empty() || uint64(e.rows())%period == 0 {
+		p.subjects = subjects{p.rareLabels(e), e.catalog.amounts(p.amounts)}
 	}
 }
 
@@ -66,20 +66,20 @@ func cheapest(list []candidate) (names []string) {
 const loyalty = 2
 
 // rareLabels returns the rarest labels, but none that most examples have.
-func (m *Model) rareLabels() []string {
+func (p *past) rareLabels(e *ensemble) []string {
 	const (
 		common = 0.6 // the share of the rows
 		typo   = 20  // a label with fewer examples comes last
 	)
 	var list []candidate
-	for _, label := range m.labels.order {
-		c := candidate{m.labels.names[label], m.examplesOf(label)}
-		if c.cost > common*m.rows() {
+	for _, label := range e.labels.order {
+		c := candidate{e.labels.names[label], e.examplesOf(label)}
+		if c.cost > common*e.rows() {
 			continue
 		}
 		if c.cost < typo {
-			c.cost = loyalty*m.rows() + typo - c.cost
-		} else if slices.Contains(m.past.labels, c.name) {
+			c.cost = loyalty*e.rows() + typo - c.cost
+		} else if slices.Contains(p.labels, c.name) {
 			c.cost /= loyalty
 		}
 		list = append(list, c)

@@ -69,21 +69,22 @@ func readSupplement(r *mpack.Reader) (s supplement, err error) {
 
 // AppendSupplement implements engine.Supplemented.
 func (m *Model) AppendSupplement(b []byte) []byte {
-	if m.rows() == m.totals.common[rowsAt] {
+	e := &m.ensemble
+	if e.rows() == e.totals.common[rowsAt] {
 		return supplement{}.append(b)
 	}
 
-	own := &shapes{target: m.target.Unshared(), columns: map[string]*shape.Built{}}
-	for i := range m.catalog.columns {
-		c := &m.catalog.columns[i]
+	own := &shapes{target: e.target.Unshared(), columns: map[string]*shape.Built{}}
+	for i := range e.catalog.columns {
+		c := &e.catalog.columns[i]
 		if c.numeric < 0 || c.tally == c.common {
 			continue
 		}
-		if built := m.catalog.numeric[c.numeric].Unshared(); built.Known() {
-			own.columns[m.catalog.keys[i]] = new(built)
+		if built := e.catalog.numeric[c.numeric].Unshared(); built.Known() {
+			own.columns[e.catalog.keys[i]] = new(built)
 		}
 	}
-	return supplement{m.linear.Starts(m.rows()), own}.append(b)
+	return supplement{e.linear.Starts(e.rows()), own}.append(b)
 }
 
 // PutSupplemented implements engine.Supplemented.

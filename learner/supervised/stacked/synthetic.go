@@ -16,14 +16,14 @@ import (
 const mostSyntheticValues = 1 << 18
 
 // synthesize returns up to n different encoded data. They have no vectors, of which a model knows too little.
-func (m *Model) synthesize(n int, seed uint64) (encoded [][]byte) {
-	data := make([]datum.Datum, min(n, int(mostSyntheticValues/m.valuesPerRow())))
+func (e *ensemble) synthesize(n int, seed uint64) (encoded [][]byte) {
+	data := make([]datum.Datum, min(n, int(mostSyntheticValues/e.valuesPerRow())))
 	if len(data) == 0 {
 		return nil
 	}
 
-	m.drawNumbers(data)
-	m.drawStrings(data, rand.New(rand.NewPCG(seed, 0)))
+	e.drawNumbers(data)
+	e.drawStrings(data, rand.New(rand.NewPCG(seed, 0)))
 
 	seen := map[string]bool{}
 	for i := range data {
@@ -37,17 +37,17 @@ func (m *Model) synthesize(n int, seed uint64) (encoded [][]byte) {
 }
 
 // valuesPerRow returns about how many values a synthetic datum has, and at least 1.
-func (m *Model) valuesPerRow() float64 {
-	values := m.totals.all[numbersAt]
-	for id := range m.settled {
-		values += float64(max(m.linear.Count(id+1), 0))
+func (e *ensemble) valuesPerRow() float64 {
+	values := e.totals.all[numbersAt]
+	for id := range e.settled {
+		values += float64(max(e.linear.Count(id+1), 0))
 	}
-	return values/m.rows() + 1
+	return values/e.rows() + 1
 }
 
 // drawNumbers gives each datum the numbers of one row in the columns' samples. With fewer rows than data, they repeat.
-func (m *Model) drawNumbers(data []datum.Datum) {
-	t := &m.catalog
+func (e *ensemble) drawNumbers(data []datum.Datum) {
+	t := &e.catalog
 	byRow := map[float32][]datum.Num{}
 	for i := range t.columns {
 		c := &t.columns[i]
@@ -69,13 +69,13 @@ func (m *Model) drawNumbers(data []datum.Datum) {
 }
 
 // drawStrings gives the data the words and categories of each column, as frequently as the learned rows have had them.
-func (m *Model) drawStrings(data []datum.Datum, random *rand.Rand) {
-	t := &m.catalog
+func (e *ensemble) drawStrings(data []datum.Datum, random *rand.Rand) {
+	t := &e.catalog
 	dealers := make([]dealer, len(t.columns))
-	for id := uint32(1); id <= m.settled; id++ {
-		column, word := t.wordOf(m.linear.Index().Name(id))
+	for id := uint32(1); id <= e.settled; id++ {
+		column, word := t.wordOf(e.linear.Index().Name(id))
 		if word != nil {
-			share := float64(m.linear.Count(id)) / m.rows()
+			share := float64(e.linear.Count(id)) / e.rows()
 			dealers[column].deal(word, share, len(data), random)
 		}
 	}

@@ -27,7 +27,7 @@ func TestSyntheticDataResembleLearnedOnes(t *testing.T) {
 		d.AddString("price in $", []string{"low", "high"}[i%2])
 	})
 
-	data := m.synthesize(64, 1)
+	data := m.ensemble.synthesize(64, 1)
 	if len(data) != 64 {
 		t.Fatalf("there are %d data, want 64", len(data))
 	}
@@ -60,7 +60,7 @@ func TestSyntheticDataAreBounded(t *testing.T) {
 		d.AddString("text", text.String())
 	})
 
-	if n := len(m.synthesize(1024, 1)); n == 0 || n*words > mostSyntheticValues {
+	if n := len(m.ensemble.synthesize(1024, 1)); n == 0 || n*words > mostSyntheticValues {
 		t.Errorf("there are %d data with %d words each", n, words)
 	}
 }
@@ -69,10 +69,10 @@ func TestSyntheticDataAreBounded(t *testing.T) {
 func TestRestockingStaysWithinTheBudget(t *testing.T) {
 	m := classifierOf(t, 4, func(i int, d *datum.Datum) { d.AddNum("x", float64(i)) })
 	for seed := range uint64(100) {
-		m.restock(seed)
-		m.reservoir = reservoir{}
+		m.rehearsal.restock(&m.ensemble, seed)
+		m.rehearsal.reservoir = reservoir{}
 	}
-	if m.refitted == 0 || m.refitted > refitBudget+2*restockRows {
-		t.Errorf("%v rows were made, want about the budget of %d", m.refitted, refitBudget)
+	if m.rehearsal.refitted == 0 || m.rehearsal.refitted > refitBudget+2*restockRows {
+		t.Errorf("%v rows were made, want about the budget of %d", m.rehearsal.refitted, refitBudget)
 	}
 }

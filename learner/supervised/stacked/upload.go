@@ -15,14 +15,14 @@ type upload struct {
 }
 
 // inUpload adds a row to the current upload or begins another, and reports whether that is beyond chance.
-func (m *Model) inUpload(x *example) bool {
+func (a *arrivals) inUpload(e *ensemble, x *example) bool {
 	const (
 		shortest = 8    // the fewest rows of an upload
 		longest  = 4096 // the most; a longer run is the new normal
 		common   = 0.75 // the share of all rows from which on a category is no group
 		evidence = 16   // the negative logarithm of the probability below which a run is no coincidence
 	)
-	u := &m.upload
+	u := &a.upload
 	if len(x.Categories) == 0 {
 		return false
 	}
@@ -37,7 +37,7 @@ func (m *Model) inUpload(x *example) bool {
 	}
 
 	// A common category would be watched forever, and keep the others from being noticed.
-	share := (float64(m.linear.Count(m.linear.Index().Find(u.category))) + 1) / (m.rows() + 1)
+	share := (float64(e.linear.Count(e.linear.Index().Find(u.category))) + 1) / (e.rows() + 1)
 	if share >= common {
 		*u = upload{}
 		return false

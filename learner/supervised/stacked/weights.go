@@ -5,13 +5,14 @@ import "fmt"
 // LinearWeights yields the averaged weights of the first linear model. A regression's label is "+". Features
 // are identified by their hashes, so a second one with a name gets the suffix #2.
 func (m *Model) LinearWeights(yield func(feature, label string, weight float64)) {
-	index, seen := m.linear.Index(), map[string]int{}
+	e := &m.ensemble
+	index, seen := e.linear.Index(), map[string]int{}
 	labels := map[int]string{}
-	for _, label := range m.labels.order {
-		labels[label] = m.labels.names[label]
+	for _, label := range e.labels.order {
+		labels[label] = e.labels.names[label]
 	}
 	factor := 1.0
-	if m.regression {
+	if e.regression {
 		labels = map[int]string{1: "+"}
 		factor = 2 // see linear.Models.Weights
 	}
@@ -22,7 +23,7 @@ func (m *Model) LinearWeights(yield func(feature, label string, weight float64))
 		if n := seen[feature]; n > 1 {
 			feature = fmt.Sprint(feature, "#", n)
 		}
-		m.linear.Weights(0, id, m.clock(), func(label int, _, averaged float64) {
+		e.linear.Weights(0, id, e.clock(), func(label int, _, averaged float64) {
 			if name, ok := labels[label]; ok {
 				yield(feature, name, factor*averaged)
 			}
