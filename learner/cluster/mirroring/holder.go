@@ -59,21 +59,21 @@ func (h *Holder) Handle(_ context.Context, req *rpc.Request, out []byte) ([]byte
 
 	defer wait.Wake(h.received)
 	if !m.begins {
-		return mpack.AppendNil(out), h.store.Follow(m.owner, m.mirror, m.changes)
+		return mpack.AppendNil(out), h.store.Mirrors().Follow(m.owner, m.mirror, m.changes)
 	}
 
 	// In another epoch, one of the two servers is about to be cleared.
 	if h.Life.State().Phase != lifecycle.Serving || m.epoch != h.Epoch() {
 		return nil, ErrRefused
 	}
-	return mpack.AppendNil(out), h.store.BeginMirror(m.owner, m.mirror, m.keep)
+	return mpack.AppendNil(out), h.store.Mirrors().Begin(m.owner, m.mirror, m.keep)
 }
 
 // Run takes over or deletes the mirrors whose owners have fallen silent, until ctx ends.
 func (h *Holder) Run(ctx context.Context) {
 	for wait.Sleep(ctx, reviewPeriod) {
 		idle := true
-		for _, m := range h.store.Mirrors() {
+		for _, m := range h.store.Mirrors().All() {
 			if m.Count() == 0 {
 				continue
 			}

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -30,11 +31,14 @@ type Mirror struct {
 	frozen bool      // whether it refuses further changes
 }
 
-// mirrors are those that a store holds.
-type mirrors struct {
+// Mirrors are the mirrors that a store holds. Its methods may be called concurrently.
+type Mirrors struct {
 	mu   sync.Mutex // taken before the lock of a store
-	dir  string     // empty unless the store is open
+	dir  string     // empty unless the mirrors are open
 	list []*Mirror
+
+	log       *slog.Logger
+	newMirror func(owner, name string) *Mirror // returns an empty mirror with the holder's settings
 }
 
 // maxMirrors limits the mirrors of a store, each of which has the limits of a store.
@@ -55,11 +59,23 @@ var (
 )
 
 // OpenMirrors continues with the mirrors that an earlier process has held. They are frozen. The store is open.
-func (s *Store) OpenMirrors() error {
-	s.mirrors.mu.Lock()
-	defer s.mirrors.mu.Unlock()
-	s.mirrors.dir = s.disk.dir + mirrorsSuffix
-	folders, err := os.ReadDir(s.mirrors.dir)
+func (s *Store) OpenMirrors() error { return s.mirrors.open(s.disk.dir+mirrorsSuffix, s.disk.log) }
+
+// Mirrors returns the mirrors that the store holds for other servers.
+func (s *Store) Mirrors() *Mirrors { return &s.mirrors }
+
+// newMirror returns an empty mirror with the store's timeout and default label.
+func (s *Store) newMirror(owner, name string) *Mirror {
+	m := &Mirror{Owner: owner, Name: name, holder: s, entries: New("", s.clock, s.timeout, false)}
+	m.entries.SetDefault(s.late.Default)
+	return m
+}
+
+func (x *Mirrors) open(dir string, log *slog.Logger) error {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.dir, x.log = dir, log
+	folders, err := os.ReadDir(x.dir)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return fmt.Errorf("read the mirrors of predictions: %w", err)
 	}
@@ -69,7 +85,7 @@ func (s *Store) OpenMirrors() error {
 			continue
 		}
 		owner, name, _ := strings.Cut(folder.Name(), "-")
-		m, err := s.openMirror(owner, name)
+		m, err := x.add(owner, name)
 		if err != nil {
 			return err
 		}
@@ -78,57 +94,56 @@ func (s *Store) OpenMirrors() error {
 	return nil
 }
 
-// openMirror adds a mirror whose folder exists to the list.
-func (s *Store) openMirror(owner, name string) (*Mirror, error) {
-	m := &Mirror{Owner: owner, Name: name, holder: s, entries: New("", s.clock, s.timeout, false)}
-	m.entries.SetDefault(s.late.Default)
-	if err := m.entries.Open(filepath.Join(m.folder(), "waiting"), s.disk.log); err != nil {
+// add adds a mirror whose folder exists to the list.
+func (x *Mirrors) add(owner, name string) (*Mirror, error) {
+	m := x.newMirror(owner, name)
+	if err := m.entries.Open(filepath.Join(m.folder(), "waiting"), x.log); err != nil {
 		return nil, err
 	}
-	s.mirrors.list = append(s.mirrors.list, m)
+	x.list = append(x.list, m)
 	return m, nil
 }
 
 func (m *Mirror) folder() string { return filepath.Join(m.holder.mirrors.dir, m.Owner+"-"+m.Name) }
 
-// BeginMirror creates an empty mirror. It removes those of the owner, except for the one named keep.
-func (s *Store) BeginMirror(owner, name, keep string) error {
+// Begin creates an empty mirror. It removes those of the owner, except for the one named keep.
+func (x *Mirrors) Begin(owner, name, keep string) error {
 	if !mirrorFolder.MatchString(owner + "-" + name) {
 		return errMirrorName
 	}
-	s.mirrors.mu.Lock()
-	defer s.mirrors.mu.Unlock()
-	if s.mirrors.dir == "" {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if x.dir == "" {
 		return errMirrorRoom
 	}
 
-	if s.mirrors.find(owner, name) != nil {
+	if x.find(owner, name) != nil {
 		return errMirrorName
 	}
 
-	crowded := len(s.mirrors.list) >= maxMirrors
-	s.removeMirrors(func(m *Mirror) bool {
+	crowded := len(x.list) >= maxMirrors
+	x.remove(func(m *Mirror) bool {
 		replaced := m.Owner == owner && m.Name != keep
 		return replaced || crowded && m.entries.Count() == 0
 	})
-	if len(s.mirrors.list) >= maxMirrors {
+	if len(x.list) >= maxMirrors {
 		return errMirrorRoom
 	}
 
-	folder := filepath.Join(s.mirrors.dir, owner+"-"+name)
+	folder := filepath.Join(x.dir, owner+"-"+name)
 	if err := os.MkdirAll(folder, 0o700); err != nil {
 		return fmt.Errorf("%w: %w", errMirrorRoom, err)
 	}
-	m, err := s.openMirror(owner, name)
+	m, err := x.add(owner, name)
 	if err != nil {
 		return err
 	}
 	m.heard = time.Now()
-	return s.mirrors.sync()
+	return x.sync()
 }
 
 // find returns a mirror, or nil.
-func (x *mirrors) find(owner, name string) *Mirror {
+func (x *Mirrors) find(owner, name string) *Mirror {
 	for _, m := range x.list {
 		if m.Owner == owner && m.Name == name {
 			return m
@@ -138,64 +153,64 @@ func (x *mirrors) find(owner, name string) *Mirror {
 }
 
 // sync makes the creation and the removal of folders durable.
-func (x *mirrors) sync() error {
+func (x *Mirrors) sync() error {
 	return atOnce([]func() error{
 		func() error { return syncDirectory(x.dir) },
 		func() error { return syncDirectory(filepath.Dir(x.dir)) },
 	})
 }
 
-// removeMirrors deletes some mirrors. The caller has locked the list.
-func (s *Store) removeMirrors(chosen func(*Mirror) bool) {
-	s.mirrors.list = slices.DeleteFunc(s.mirrors.list, func(m *Mirror) bool {
+// remove deletes some mirrors. The caller has locked the list.
+func (x *Mirrors) remove(chosen func(*Mirror) bool) {
+	x.list = slices.DeleteFunc(x.list, func(m *Mirror) bool {
 		if !chosen(m) {
 			return false
 		}
 		m.entries.mu.Lock()
 		defer m.entries.mu.Unlock()
-		if err := errors.Join(m.entries.close(), os.RemoveAll(m.folder()), syncDirectory(s.mirrors.dir)); err != nil {
-			s.disk.log.Warn("a mirror of predictions stays on the disk: " + err.Error())
+		if err := errors.Join(m.entries.close(), os.RemoveAll(m.folder()), syncDirectory(x.dir)); err != nil {
+			x.log.Warn("a mirror of predictions stays on the disk: " + err.Error())
 		}
 		return true
 	})
 }
 
-func (s *Store) clearMirrors() {
-	s.mirrors.mu.Lock()
-	defer s.mirrors.mu.Unlock()
-	s.removeMirrors(func(*Mirror) bool { return true })
+func (x *Mirrors) clear() {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.remove(func(*Mirror) bool { return true })
 }
 
-func (s *Store) closeMirrors() (err error) {
-	s.mirrors.mu.Lock()
-	defer s.mirrors.mu.Unlock()
-	for _, m := range s.mirrors.list {
+func (x *Mirrors) close() (err error) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	for _, m := range x.list {
 		err = errors.Join(err, m.entries.Close())
 	}
-	s.mirrors.list, s.mirrors.dir = nil, ""
+	x.list, x.dir = nil, ""
 	return err
 }
 
-// Mirrors returns those that the store holds.
-func (s *Store) Mirrors() []*Mirror {
-	s.mirrors.mu.Lock()
-	defer s.mirrors.mu.Unlock()
-	return slices.Clone(s.mirrors.list)
+// All returns a copy of the list of mirrors.
+func (x *Mirrors) All() []*Mirror {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	return slices.Clone(x.list)
 }
 
 // Follow applies the changes of another store to its mirror, and returns when they are on disk.
-func (s *Store) Follow(owner, name string, c Changes) error {
-	m, err := s.applyToMirror(owner, name, c)
+func (x *Mirrors) Follow(owner, name string, c Changes) error {
+	m, err := x.apply(owner, name, c)
 	if err != nil {
 		return err
 	}
 	return m.entries.Sync()
 }
 
-func (s *Store) applyToMirror(owner, name string, c Changes) (*Mirror, error) {
-	s.mirrors.mu.Lock()
-	defer s.mirrors.mu.Unlock()
-	m := s.mirrors.find(owner, name)
+func (x *Mirrors) apply(owner, name string, c Changes) (*Mirror, error) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	m := x.find(owner, name)
 	if m == nil || m.frozen {
 		return nil, ErrNoMirror
 	}
@@ -251,7 +266,7 @@ func (m *Mirror) Freeze() {
 func (m *Mirror) Remove() {
 	m.holder.mirrors.mu.Lock()
 	defer m.holder.mirrors.mu.Unlock()
-	m.holder.removeMirrors(func(other *Mirror) bool { return other == m })
+	m.holder.mirrors.remove(func(other *Mirror) bool { return other == m })
 }
 
 // TakeOver moves the entries of a frozen mirror to the store that holds it, and deletes the mirror. Unless the mirror has

@@ -21,7 +21,7 @@ func newPair(t *testing.T) pair {
 }
 
 func (p pair) begin() {
-	p.holder.must(p.holder.BeginMirror("owner", "first", ""))
+	p.holder.must(p.holder.Mirrors().Begin("owner", "first", ""))
 	p.owner.BeginFeed()
 }
 
@@ -30,7 +30,7 @@ func (p pair) follow() (messages int) {
 	p.owner.Helper()
 	for more := true; more; messages++ {
 		changes, further, err := p.owner.NextChanges()
-		p.owner.must(errors.Join(err, p.holder.Follow("owner", "first", changes)))
+		p.owner.must(errors.Join(err, p.holder.Mirrors().Follow("owner", "first", changes)))
 		more = further
 	}
 	return messages
@@ -38,8 +38,8 @@ func (p pair) follow() (messages int) {
 
 func (p pair) takeOver(hasAllLabels bool) {
 	p.holder.Helper()
-	p.holder.must(p.holder.Mirrors()[0].TakeOver(hasAllLabels))
-	if left := p.holder.Mirrors(); len(left) > 0 {
+	p.holder.must(p.holder.Mirrors().All()[0].TakeOver(hasAllLabels))
+	if left := p.holder.Mirrors().All(); len(left) > 0 {
 		p.holder.Errorf("%d mirrors remain", len(left))
 	}
 }
@@ -63,7 +63,7 @@ func TestAMirrorFollowsItsStore(t *testing.T) {
 
 	p.holder.failPower()
 	p.holder.must(p.holder.OpenMirrors())
-	if err := p.holder.Follow("owner", "first", Changes{}); !errors.Is(err, ErrNoMirror) {
+	if err := p.holder.Mirrors().Follow("owner", "first", Changes{}); !errors.Is(err, ErrNoMirror) {
 		t.Errorf("the mirror of an earlier process returns %v", err)
 	}
 	p.takeOver(true)
@@ -82,7 +82,7 @@ func TestAMirrorIsFilledInBatches(t *testing.T) {
 	}
 	p.begin()
 
-	if messages, got := p.follow(), p.holder.Mirrors()[0].Count(); messages < count/10 || got != count {
+	if messages, got := p.follow(), p.holder.Mirrors().All()[0].Count(); messages < count/10 || got != count {
 		t.Errorf("%d messages have brought %d predictions", messages, got)
 	}
 }
@@ -163,7 +163,7 @@ func TestAClearRemovesMirrorsForGood(t *testing.T) {
 	p.holder.Clear()
 	p.holder.failPower()
 	p.holder.must(p.holder.OpenMirrors())
-	if left := p.holder.Mirrors(); len(left) > 0 {
+	if left := p.holder.Mirrors().All(); len(left) > 0 {
 		t.Errorf("%d mirrors remain", len(left))
 	}
 }
@@ -171,13 +171,13 @@ func TestAClearRemovesMirrorsForGood(t *testing.T) {
 func TestMirrorsAreLimited(t *testing.T) {
 	p := newPair(t)
 	for _, name := range []string{"recorded", "failed", "latest"} {
-		p.holder.must(p.holder.BeginMirror("owner", name, "recorded"))
+		p.holder.must(p.holder.Mirrors().Begin("owner", name, "recorded"))
 	}
-	if all := p.holder.Mirrors(); len(all) != 2 || all[0].Name != "recorded" || all[1].Name != "latest" {
+	if all := p.holder.Mirrors().All(); len(all) != 2 || all[0].Name != "recorded" || all[1].Name != "latest" {
 		t.Errorf("one owner has %d mirrors, or the wrong ones", len(all))
 	}
 	for _, name := range []string{"latest", "", "../x", "a-b"} {
-		if err := p.holder.BeginMirror("owner", name, ""); !errors.Is(err, errMirrorName) {
+		if err := p.holder.Mirrors().Begin("owner", name, ""); !errors.Is(err, errMirrorName) {
 			t.Errorf("the name %q causes %v", name, err)
 		}
 	}
@@ -186,9 +186,9 @@ func TestMirrorsAreLimited(t *testing.T) {
 	one := Changes{Time: p.holder.now.UnixNano(), Added: appendEntry(nil, Key{15: 1}, Entry{Data: []byte("x"), At: p.holder.now.UnixNano()})}
 	for i := range maxMirrors {
 		owner := fmt.Sprint(i)
-		p.holder.must(errors.Join(p.holder.BeginMirror(owner, "x", ""), p.holder.Follow(owner, "x", one)))
+		p.holder.must(errors.Join(p.holder.Mirrors().Begin(owner, "x", ""), p.holder.Mirrors().Follow(owner, "x", one)))
 	}
-	if err := p.holder.BeginMirror("further", "x", ""); !errors.Is(err, errMirrorRoom) {
+	if err := p.holder.Mirrors().Begin("further", "x", ""); !errors.Is(err, errMirrorRoom) {
 		t.Errorf("a further mirror causes %v", err)
 	}
 }

@@ -74,7 +74,7 @@ type Store struct {
 	late      late
 	feed      feed
 
-	mirrors mirrors
+	mirrors Mirrors
 
 	preserving atomic.Bool
 	wasCrowded atomic.Bool   // the latest result of Crowded
@@ -102,6 +102,7 @@ func New(server string, now func() time.Time, timeout time.Duration, keeps bool)
 	s.inherited.disk.indexed = true
 	s.copies.disk.indexed = true
 	s.late.labels.disk.indexed = true
+	s.mirrors.newMirror = s.newMirror
 
 	s.feed.changed = make(chan struct{}, 1)
 	s.dirtied = make(chan struct{}, 1)
@@ -173,7 +174,7 @@ func (s *Store) Open(dir string, log *slog.Logger) error {
 
 // Close writes all entries to the disk. The store then only has those in memory.
 func (s *Store) Close() error {
-	err := errors.Join(s.closeMirrors(), s.Sync())
+	err := errors.Join(s.mirrors.close(), s.Sync())
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return errors.Join(err, s.close())
@@ -274,7 +275,7 @@ func (s *Store) Clear() {
 		return
 	}
 
-	s.clearMirrors() // first, so that none is taken over afterwards
+	s.mirrors.clear() // first, so that none is taken over afterwards
 	s.mu.Lock()
 	for _, x := range s.shelves() {
 		x.clear()
