@@ -52,9 +52,6 @@ type callerAccessState struct {
 	// wrongTokens counts the invalid tokens that the caller has presented.
 	wrongTokens int
 
-	// idleTimeout is Options.IdleTimeout, or less for a caller without a role.
-	idleTimeout time.Duration
-
 	// token is the token that gives the caller its role, or zero. Server.mu guards it and the next two fields.
 	token token.Token
 
@@ -122,12 +119,12 @@ func (c *conn) setCaller(caller cert.Caller) {
 }
 
 func (c *conn) setSizeAndIdleLimits() {
-	c.idleTimeout = c.s.opt.IdleTimeout
+	c.timer.idleTimeout = c.s.opt.IdleTimeout
 	c.in.defaultLimit = min(MaxRequest, c.s.maxFrame())
 	if c.role == role.None || c.limitErr != nil {
 		c.in.defaultLimit = min(anonymousMaxFrame, c.in.defaultLimit)
-		if c.idleTimeout <= 0 || c.idleTimeout > anonymousIdleTimeout {
-			c.idleTimeout = anonymousIdleTimeout
+		if c.timer.idleTimeout <= 0 || c.timer.idleTimeout > anonymousIdleTimeout {
+			c.timer.idleTimeout = anonymousIdleTimeout
 		}
 	}
 	c.in.currentLimit = c.in.defaultLimit

@@ -204,7 +204,7 @@ func (a *replyQueue) finish(r *Reply, b *Batch, result []byte, err error) {
 	now := c.s.now()
 	r.m.latency.record(now - r.start)
 	if !r.notify {
-		c.restartIdleTimeout(now)
+		c.timer.restartIdleTimeout(now)
 	}
 
 	a.mu.Lock()

@@ -123,7 +123,7 @@ func (c *conn) answerQueuedCalls() {
 	for batch := c.commits.take(0); batch.size() > 0; batch = c.commits.take(batch.size()) {
 		replies := c.commit(batch)
 		c.countBytes(0, uint64(len(replies)))
-		c.restartIdleTimeout(c.s.now())
+		c.timer.restartIdleTimeout(c.s.now())
 		c.write(replies)
 		c.s.opt.Memory.Add(-batch.size())
 	}

@@ -83,14 +83,7 @@ type conn struct {
 
 	// cachedNow caches the server's clock. The connection's goroutine updates it after each read and each call.
 	cachedNow time.Duration
-	// messageBegan is when an incomplete message began to arrive, and readDeadline is the read deadline, both by the
-	// server's clock.
-	messageBegan, readDeadline time.Duration
-	// idleAt is when the connection counts as idle, by the server's clock.
-	idleAt atomic.Int64
-	// idleGrace is how long the connection stays open after idleAt. It is only set if the caller is a proxy or another
-	// server; see extendIdleTimeoutForProxy.
-	idleGrace time.Duration
+	timer     readTimer
 	// drainUntil is when the connection stops reading during the server's shutdown, by the server's clock. It is 0
 	// until the connection notices the shutdown.
 	drainUntil time.Duration
@@ -218,7 +211,7 @@ func (c *conn) answerRequests() error {
 			return ErrClosed
 		}
 		if executed && c.in.hasPartialMessage() {
-			c.messageBegan = c.s.now()
+			c.timer.messageBegan = c.s.now()
 		}
 		more, err := c.read()
 		if errors.Is(err, budget.ErrFull) {
@@ -270,7 +263,9 @@ func (c *conn) dispatch() {
 		}
 		return
 	}
-	c.extendIdleTimeoutForProxy()
+	if c.req.Relayed() && c.role != role.None {
+		c.timer.extendForProxy()
+	}
 	m := c.lookupMethod()
 	if m != nil && c.req.Caller.Models != "" && m.isAccessControlled() && !c.s.opt.Access.Includes(c.req.Caller, m.name, c.req.Params) {
 		m = c.denyAccessWithStubMethod(m, role.Node)
@@ -316,7 +311,7 @@ func (c *conn) dispatch() {
 		c.out = c.out[:start]
 		c.req.releaseAttachment()
 	} else {
-		c.restartIdleTimeout(c.cachedNow)
+		c.timer.restartIdleTimeout(c.cachedNow)
 	}
 	if c.callNeedsCommit {
 		c.callNeedsCommit = false

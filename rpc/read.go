@@ -4,9 +4,9 @@ import (
 	"errors"
 	"math"
 	"os"
+	"sync/atomic"
 	"time"
 
-	"github.com/jubatus/jubatus-go/rpc/access/role"
 	"github.com/jubatus/jubatus-go/rpc/internal/sock"
 	"github.com/jubatus/jubatus-go/rpc/limits/budget"
 	"github.com/jubatus/jubatus-go/rpc/limits/idle"
@@ -23,6 +23,50 @@ func Allowance(n int) time.Duration {
 	return baseReceiveTime + time.Duration(n/minReceiveRate)*time.Second
 }
 
+// readTimer decides how long a connection waits for its client. Its times are readings of the server's clock.
+type readTimer struct {
+	deadline     time.Duration // the connection's read deadline, or math.MaxInt64 for none
+	messageBegan time.Duration // when an incomplete message began to arrive
+	idleTimeout  time.Duration // Options.IdleTimeout, or less for a caller without a role
+	idleAt       atomic.Int64  // when the connection counts as idle
+	idleGrace    time.Duration // how long the connection stays open after idleAt; see extendForProxy
+}
+
+// messageDeadline returns the time at which the partly received message is overdue. The deadline moves later as more
+// bytes of the message arrive; see Allowance.
+func (t *readTimer) messageDeadline(in *messageReader) time.Duration {
+	return t.messageBegan + Allowance(in.receivedBytes())
+}
+
+// idleDeadline returns when the connection is closed if it stays idle.
+func (t *readTimer) idleDeadline() time.Duration { return time.Duration(t.idleAt.Load()) + t.idleGrace }
+
+// renew sets the deadline to the end of the idle timeout, or to the deadline of a partly received message if that is earlier.
+func (t *readTimer) renew(now time.Duration, in *messageReader) {
+	t.deadline = math.MaxInt64
+	if t.idleTimeout > 0 {
+		t.deadline = t.idleDeadline()
+		// If the idle timeout has already passed, calls in flight have kept the connection open. Check again after
+		// another timeout.
+		if t.deadline <= now {
+			t.deadline = now + t.idleTimeout
+		}
+	}
+	if in.hasPartialMessage() {
+		t.deadline = min(t.deadline, t.messageDeadline(in))
+	}
+}
+
+// extendForProxy extends the idle timeout for a caller that is a proxy or another server, so that the caller closes an idle
+// connection before this server does. If this server closed it first, the caller could be sending its next call at that moment.
+func (t *readTimer) extendForProxy() { t.idleGrace = max(idle.Relayed-t.idleTimeout, 0) }
+
+func (t *readTimer) restartIdleTimeout(now time.Duration) {
+	if t.idleTimeout > 0 {
+		t.idleAt.Store(int64(now + t.idleTimeout))
+	}
+}
+
 // read waits for more bytes from the client, and adds them to c.in. The result more is false if no further bytes will
 // arrive. The error is a budget.ErrFull if there is no memory for the present message, which must then be refused.
 func (c *conn) read() (more bool, err error) {
@@ -33,7 +77,7 @@ func (c *conn) read() (more bool, err error) {
 			}
 		}
 		incomplete := c.in.hasPartialMessage()
-		if incomplete && c.readDeadline > c.messageDeadline() {
+		if incomplete && c.timer.deadline > c.timer.messageDeadline(c.in) {
 			c.setReadDeadline()
 		}
 		err := c.in.fill(c.r)
@@ -41,7 +85,7 @@ func (c *conn) read() (more bool, err error) {
 		case err == nil:
 			c.cachedNow = c.s.now()
 			if !incomplete {
-				c.messageBegan = c.cachedNow
+				c.timer.messageBegan = c.cachedNow
 			}
 			if c.s.opt.RawSyscalls {
 				c.s.waker.Active()
@@ -52,11 +96,11 @@ func (c *conn) read() (more bool, err error) {
 				return c.readRemainingRequests(), nil
 			}
 			now := c.s.now()
-			if incomplete && now >= c.messageDeadline() {
+			if incomplete && now >= c.timer.messageDeadline(c.in) {
 				return false, nil
 			}
 			hasUnansweredCalls := c.async.isBusy() || c.commits.queuedBytes() > 0
-			if c.idleTimeout > 0 && now >= c.idleDeadline() && !hasUnansweredCalls {
+			if c.timer.idleTimeout > 0 && now >= c.timer.idleDeadline() && !hasUnansweredCalls {
 				return false, nil
 			}
 			c.setReadDeadline()
@@ -71,54 +115,17 @@ func (c *conn) read() (more bool, err error) {
 	return false, nil
 }
 
-// messageDeadline returns the time at which the partly received message is overdue. The deadline moves later as more
-// bytes of the message arrive; see Allowance.
-func (c *conn) messageDeadline() time.Duration {
-	return c.messageBegan + Allowance(c.in.receivedBytes())
-}
-
-// setReadDeadline sets the connection's read deadline to the end of the idle timeout, or to the deadline of a partly
-// received message if that is earlier. To avoid updating a timer for each request, the read loop only calls it when the
-// current read deadline has passed, or is later than the deadline of a partly received message.
+// setReadDeadline renews the connection's read deadline. To avoid updating a timer for each request, the read loop only calls it
+// when the current deadline has passed, or is later than the deadline of a partly received message.
 func (c *conn) setReadDeadline() {
-	c.readDeadline = math.MaxInt64
-	if t := c.idleTimeout; t > 0 {
-		c.readDeadline = c.idleDeadline()
-		// If the idle timeout has already passed, calls in flight have kept the connection open. Check again after
-		// another timeout.
-		if now := c.s.now(); c.readDeadline <= now {
-			c.readDeadline = now + t
-		}
-	}
-	if c.in.hasPartialMessage() {
-		c.readDeadline = min(c.readDeadline, c.messageDeadline())
-	}
-	if c.isInMemory || c.readDeadline == math.MaxInt64 {
+	c.timer.renew(c.s.now(), c.in)
+	if c.isInMemory || c.timer.deadline == math.MaxInt64 {
 		c.nc.SetReadDeadline(time.Time{})
 	} else {
-		c.nc.SetReadDeadline(c.s.clockStart.Add(c.readDeadline))
+		c.nc.SetReadDeadline(c.s.clockStart.Add(c.timer.deadline))
 	}
 	if c.s.draining.Load() || c.memory.Refused() {
 		c.interruptRead()
-	}
-}
-
-// idleDeadline returns when the connection is closed if it stays idle, by the server's clock.
-func (c *conn) idleDeadline() time.Duration { return time.Duration(c.idleAt.Load()) + c.idleGrace }
-
-// extendIdleTimeoutForProxy extends the idle timeout if the caller is a proxy or another server, so that the caller
-// closes an idle connection before this server does. If this server closed it first, the caller could be sending its
-// next call at that very moment.
-func (c *conn) extendIdleTimeoutForProxy() {
-	if c.req.Relayed() && c.role != role.None {
-		c.idleGrace = max(idle.Relayed-c.idleTimeout, 0)
-	}
-}
-
-// restartIdleTimeout restarts the idle timeout.
-func (c *conn) restartIdleTimeout(now time.Duration) {
-	if t := c.idleTimeout; t > 0 {
-		c.idleAt.Store(int64(now + t))
 	}
 }
 

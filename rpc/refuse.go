@@ -70,7 +70,7 @@ func (c *conn) refuseMessage(reason error) error {
 	c.reportFailure(&c.req, reason)
 	if !c.req.Notify {
 		c.out = appendError(appendResponseHeader(c.out, c.req.ID), reason)
-		c.restartIdleTimeout(c.cachedNow)
+		c.timer.restartIdleTimeout(c.cachedNow)
 	}
 	return nil
 }

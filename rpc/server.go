@@ -340,7 +340,7 @@ func (s *Server) startConn(nc net.Conn, as *cert.Caller) bool {
 			s.logLimitExceeded(c.req.Remote, excess)
 		}
 		c.identifyCaller(as)
-		c.restartIdleTimeout(s.now())
+		c.timer.restartIdleTimeout(s.now())
 		c.serve()
 		s.mu.Lock()
 		defer s.mu.Unlock()
