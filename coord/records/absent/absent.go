@@ -1,7 +1,7 @@
 // Package absent finds the parts of a model on ZooKeeper whose servers are not running.
 //
-// Such a cluster has no roster, and its servers hand nothing over. A server that keeps its part on disk therefore
-// records where, so that a backup does not take the other parts for the whole model.
+// Such a cluster has no roster, and its servers hand over no data when they stop. A server that keeps its part on disk therefore
+// records the path, so that a backup does not mistake the other parts for the whole model.
 package absent
 
 import (
@@ -29,7 +29,7 @@ func (s Store) dir() string { return coord.ClusterPath(s.Type, s.Name) + "/parts
 
 func (s Store) node(server coord.Identity) string { return s.dir() + "/" + server.String() }
 
-// Record replaces the record of a server.
+// Record stores the path of a server's part, and replaces any earlier record of that server.
 func (s Store) Record(ctx context.Context, p Part) error {
 	err := coord.CreateDirs(ctx, s.Coordinator, s.dir(), s.node(p.Server))
 	if err == nil {

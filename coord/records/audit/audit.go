@@ -20,13 +20,13 @@ import (
 const (
 	// eventsPath has a node for each event, named by its ID. The first agent with an audit file creates it.
 	eventsPath = coord.Root + "/audit"
-	// maxEvents is how many events are kept for agents that are away.
+	// maxEvents is how many events are kept for agents that are offline.
 	maxEvents = 1000
 	// idLayout is the layout of the time with which an ID begins.
 	idLayout = "20060102T150405.000000-"
 )
 
-// Stamp returns an event with the present time and a new ID. IDs sort by time.
+// Stamp returns e with the current time and a new ID. IDs sort by time.
 func Stamp(e access.Event) access.Event {
 	e.Time = time.Now().UTC()
 	e.ID = e.Time.Format(idLayout) + rand.Text()[:8]
@@ -42,7 +42,7 @@ func Enabled(ctx context.Context, c coord.Coordinator) (bool, error) {
 	return err == nil, err
 }
 
-// Append adds a stamped event to the list, unless that has it already, and drops the oldest ones.
+// Append adds a stamped event to the cluster's event list, unless it is already there. It drops old events to make room.
 func Append(ctx context.Context, c coord.Coordinator, e access.Event) error {
 	text, err := json.Marshal(e.Printable())
 	if err != nil {
@@ -52,7 +52,7 @@ func Append(ctx context.Context, c coord.Coordinator, e access.Event) error {
 		return err
 	}
 
-	// Dropping comes first, because an event from a clock that is behind can be the oldest.
+	// Make room before adding: if the sender's clock is slow, the new event could be the oldest and be dropped at once.
 	ids, err := c.Children(ctx, eventsPath)
 	if err != nil {
 		return err
@@ -72,8 +72,8 @@ func Append(ctx context.Context, c coord.Coordinator, e access.Event) error {
 	return err
 }
 
-// nextDropped returns the index of the event that makes room for another, given the sorted IDs. Events from the future never
-// become the oldest, so they may keep only half of the list.
+// nextDropped returns the index in the sorted ids of the event to drop next, normally the oldest. Events dated in the future
+// never become the oldest, so they are dropped first once they fill half of the list.
 func nextDropped(ids []string, now time.Time) int {
 	firstFuture, _ := slices.BinarySearch(ids, now.Add(clock.Tolerance).UTC().Format(idLayout))
 	if firstFuture < len(ids)/2 {

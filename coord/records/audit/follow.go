@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	// maxCopied is how many IDs a Follower remembers. That is more than the list has, because a restore brings older events back.
+	// maxCopied is how many event IDs a Follower remembers. It exceeds maxEvents, because a restore brings older events back.
 	maxCopied = 4 * maxEvents
 	// retryPause is the time between two attempts to copy events.
 	retryPause = 10 * time.Second
@@ -30,7 +30,7 @@ type Follower struct {
 	State string // the path of a file with the IDs of the copied events
 	Log   *slog.Logger
 
-	copied []string // the oldest first
+	copied []string // the IDs of the copied events, oldest first
 }
 
 // Run copies events until ctx is done.
@@ -66,7 +66,6 @@ func Enable(ctx context.Context, c coord.Coordinator) error {
 	return coord.CreateDirs(ctx, c, coord.Root, eventsPath)
 }
 
-// copyNew copies the events that have not been copied yet.
 func (f *Follower) copyNew(ctx context.Context, c coord.Coordinator) error {
 	if err := Enable(ctx, c); err != nil { // a restore can have removed the list
 		return err

@@ -1,7 +1,7 @@
 // Package bypass makes it safe to acknowledge an update that has not reached one of its owners.
 //
-// An owner that one process cannot reach may still answer the reads of others. So the bypass is recorded in the
-// manifest, and the update is acknowledged only when the owner has had the time to learn of that.
+// An owner that one process cannot reach may still answer reads from other processes. So the bypass is recorded in the manifest,
+// and the update is acknowledged only after the owner has had time to notice that record.
 package bypass
 
 import (
@@ -18,11 +18,11 @@ import (
 const (
 	// LeaseTime is how long an owner answers reads without asking other servers whether it was bypassed.
 	LeaseTime = 500 * time.Millisecond
-	// noticeTime also lets these servers read the manifest.
+	// noticeTime is how long an owner may take to notice a bypass: its lease, plus time for its peers to read the manifest.
 	noticeTime = LeaseTime + 250*time.Millisecond
-	// patience is how long updates wait for the coordination service, which a machine that is cut off cannot reach.
+	// patience is how long an update waits for the coordination service, which is unreachable from an isolated machine.
 	patience = 2 * time.Second
-	// isolatedTime is how long they do not wait for it again. The session is not valid anymore after that.
+	// isolatedTime is how long updates skip that wait after the service has failed to answer. By then, the session has expired.
 	isolatedTime = 10 * time.Second
 
 	// recordLimit ends the attempts to record a bypass, and retryPause is the time between them.
@@ -33,30 +33,30 @@ const (
 // Recorder records the bypasses of one process in one cluster. Its methods may be called concurrently.
 type Recorder struct {
 	Store manifest.Store
-	// Spawn runs a function in a goroutine of the process, with a context that ends when that stops.
+	// Spawn runs a function in a goroutine, with a context that is canceled when the process stops.
 	Spawn func(func(context.Context))
 
 	mu       sync.Mutex
-	notices  map[string]*Notice // the latest of each owner, by its id
+	notices  map[string]*Notice // the latest notice for each owner, by the owner's id
 	isolated time.Time          // when the coordination service has last failed to answer
 }
 
-// Notice is the record of an owner's absence.
+// Notice tracks the recording of one owner's bypass in the manifest.
 type Notice struct {
 	absence  absence
 	deadline time.Time
 	known    chan struct{} // closed when the owner no longer answers as if it were current
 }
 
-// absence identifies the period from an owner's return to its next one.
+// absence identifies the period from one rejoin of an owner to the next.
 type absence struct {
 	cluster  string
 	epoch    uint64
 	returned uint64
 }
 
-// Record writes to the manifest that the owner at an address has missed an update, unless that has been done since
-// it last returned. It does not wait.
+// Record writes to the manifest, in the background, that the owner at addr has missed an update. It does so only once until that
+// owner rejoins.
 func (r *Recorder) Record(routed *manifest.Placement, addr string) *Notice {
 	id := routed.MemberAt(addr)
 	now := absence{routed.Cluster, routed.Stamp.Epoch, routed.Ring.Progress[id].Returned}
@@ -84,7 +84,7 @@ func (r *Recorder) write(ctx context.Context, n *Notice, id string, routed manif
 	ctx, cancel := context.WithTimeout(ctx, recordLimit)
 	defer cancel()
 
-	// The owner's machine may have had the leader of the coordination service.
+	// Retry, because the unreachable owner's machine may also have hosted the leader of the coordination service.
 	change := func(m manifest.Manifest, _ manifest.Servers) (manifest.Manifest, error) {
 		return m.Bypass(id, routed), nil
 	}
@@ -104,16 +104,16 @@ func (r *Recorder) write(ctx context.Context, n *Notice, id string, routed manif
 	}
 }
 
-// Await waits until the owner knows of the bypass. Only the first updates of an absence have to wait.
+// Await waits until the owner knows of the bypass, or the notice's deadline passes. Later calls return at once.
 func (n *Notice) Await(ctx context.Context) {
 	if left := time.Until(n.deadline); left > 0 {
 		wait.Within(ctx, n.known, left)
 	}
 }
 
-// Stranded reports whether an update that only one machine has executed must not be acknowledged, given the addresses
-// of the servers that it has not reached. If these are active on two other machines, the fault is on this side.
-// The servers with the update are then about to withdraw, and the others would answer without it.
+// Stranded reports whether an update that only one machine has executed must not be acknowledged. unreached has the addresses of
+// the servers that it missed. If those are active on at least two machines, the fault is on this side: the servers with the
+// update are about to withdraw, and the others would answer without it.
 func (r *Recorder) Stranded(ctx context.Context, routed *manifest.Placement, unreached []string) bool {
 	r.mu.Lock()
 	connected := r.connected()
@@ -149,7 +149,7 @@ func (r *Recorder) connected() bool {
 	return r.Store.Coordinator.Session().Valid && time.Since(r.isolated) >= isolatedTime
 }
 
-// OnSeveralMachines reports whether the members with some addresses are on more than one machine.
+// OnSeveralMachines reports whether the members at addrs are on more than one machine.
 func OnSeveralMachines(p *manifest.Placement, addrs []string) bool {
 	return slices.ContainsFunc(addrs, func(addr string) bool { return p.MachineAt(addr) != p.MachineAt(addrs[0]) })
 }

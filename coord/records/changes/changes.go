@@ -1,8 +1,8 @@
-// Package changes describes which changes a model contains, so that the servers of a cluster
-// can share their models and count each change once.
+// Package changes describes which changes a model contains, so that the servers of a cluster can share their models and count
+// each change once.
 //
-// An incarnation is one start of a server, identified by a random number. Its changes have ascending
-// numbers. A model that contains one of them also contains those before it.
+// An incarnation is one start of a server, identified by a random number. Its changes have ascending numbers. A model that
+// contains a change also contains all earlier changes of the same incarnation.
 package changes
 
 import (
@@ -13,7 +13,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// VersionVector is a set of changes: it has the number of the last one of each incarnation.
+// VersionVector is a set of changes. It maps each incarnation to the number of its last change in the set.
 type VersionVector map[uint64]uint64
 
 // Has reports whether a change is in the set.
@@ -56,13 +56,13 @@ func (s *VersionVector) read(d *mpack.Decoder) {
 
 // ModelVersion describes what the models of a cluster's servers have in common: the results of MIX.
 type ModelVersion struct {
-	Name    uint64 // random, and another one after each MIX; 0 before the first
+	Name    uint64 // random, and new after each MIX; 0 before the first MIX
 	Epoch   uint64 // how often the model was cleared or replaced by a saved one
-	Mixes   uint64 // since then
+	Mixes   uint64 // the number of MIX rounds in this epoch
 	Changes VersionVector
 
-	// Unknown is set if the model is from a server of another implementation, which does not
-	// describe it, or has a result from one. The rest of the description is then not reliable.
+	// Unknown is set if the model, or a MIX result in it, is from another implementation, which has no model versions. The other
+	// fields are then unreliable.
 	Unknown bool
 }
 
@@ -71,7 +71,7 @@ func (m ModelVersion) Same(o ModelVersion) bool {
 	return m.Name == o.Name && m.Epoch == o.Epoch || m.Unknown || o.Unknown
 }
 
-// Newer reports whether to use m if servers have different models. All servers agree on that.
+// Newer reports whether m takes precedence over a different model. The order is the same on all servers.
 func (m ModelVersion) Newer(than ModelVersion) bool {
 	if m.Unknown || than.Unknown {
 		return than.Unknown && !m.Unknown
@@ -86,17 +86,17 @@ func (m ModelVersion) compare(o ModelVersion) int {
 // Rivals reports whether two models are different and equally new, so that only their names decide.
 func (m ModelVersion) Rivals(o ModelVersion) bool { return !m.Same(o) && m.compare(o) == 0 }
 
-// Lacks returns how many of some changes are not in the model.
+// Lacks returns how many of the changes in s are not in the model.
 func (m ModelVersion) Lacks(s VersionVector) uint64 {
 	return m.Changes.Union(s).sum() - m.Changes.sum()
 }
 
-// Overlap reports whether two sets have a change in common that the model lacks. Diffs with them would add it twice.
+// Overlap reports whether a and b share a change that the model lacks. Mixing both diffs would count that change twice.
 func (m ModelVersion) Overlap(a, b VersionVector) bool {
 	return !m.Unknown && m.Lacks(a.Intersection(b)) > 0
 }
 
-// Cleared returns the description after the model was cleared or replaced by a saved one.
+// Cleared returns the model version after the model was cleared or replaced by a saved one.
 func (m ModelVersion) Cleared() ModelVersion {
 	return ModelVersion{Epoch: m.Epoch + 1, Changes: m.Changes}
 }
@@ -116,9 +116,9 @@ func (m *ModelVersion) Read(d *mpack.Decoder) {
 // Diff describes what a server sends for a MIX.
 type Diff struct {
 	ID   uint64        // random
-	Of   ModelVersion  // to which it belongs
-	Own  VersionVector // the changes of this server and those that it has borrowed, all of which are in the model or the diff
-	Kept VersionVector // those that all of its checkpoints have
+	Of   ModelVersion  // the model on which the diff is based
+	Own  VersionVector // this server's changes and those that it replayed for others; all are in the model or diff
+	Kept VersionVector // the changes that all of the server's checkpoints contain
 }
 
 // Append appends [id, model, own changes, kept changes].
@@ -132,23 +132,23 @@ func (d *Diff) Read(from *mpack.Decoder) { from.Tuple(&d.ID, d.Of.Read, d.Own.re
 
 // Result describes the result of a MIX.
 type Result struct {
-	Base         ModelVersion // to which it must be added
+	Base         ModelVersion // the model to which the result must be added
 	Diffs        []uint64     // the ids of the diffs in it
-	ModelVersion              // that then results
+	ModelVersion              // the model after adding the result
 }
 
-// Mix returns the result of adding diffs to a model. Name is random.
+// Mix describes the result of adding diffs to the model base. name is the random name of the resulting model.
 func Mix(base ModelVersion, diffs []Diff, name uint64) Result {
 	r := Result{Base: base, ModelVersion: ModelVersion{Changes: base.Changes}}
 	for _, d := range diffs {
 		r.Diffs = append(r.Diffs, d.ID)
-		if d.Of.Same(base) { // the result lacks what another model has
+		if d.Of.Same(base) { // changes that were mixed into a different model are not in the result
 			r.Changes = r.Changes.Union(d.Of.Changes)
 		}
 		r.Changes = r.Changes.Union(d.Own)
 	}
 	r.Name, r.Epoch, r.Mixes = name, r.Base.Epoch, r.Base.Mixes+1
-	r.Base.Changes = nil // all servers with this model have the same
+	r.Base.Changes = nil // omitted, because all servers with the base model know them
 	return r
 }
 
@@ -170,21 +170,20 @@ func (r *Result) Read(d *mpack.Decoder) {
 // Decision is what a server does with the result of a MIX.
 type Decision int
 
-// The verdicts.
+// The decisions.
 const (
-	// Ignore means that the model has the result, or was cleared since.
+	// Ignore means that the model already contains the result, or has been cleared since that MIX.
 	Ignore Decision = iota
-	// Add means that the result lacks all changes that this server has made since the last one.
-	// They stay for the next MIX.
+	// Add means that the result contains no diff of this server. The server's own changes wait for the next MIX.
 	Add
-	// AddOwn means that the result has what this server sent last.
+	// AddOwn means that the result contains this server's latest diff.
 	AddOwn
-	// Refuse means that the result does not fit the model. The server must copy another one's.
+	// Refuse means that the result does not fit the model. The server must copy the model of a peer.
 	Refuse
 )
 
-// Decide decides what a server with this model does with a result. The server has sent diffs
-// with these ids since the last result, the latest of them last.
+// Decide returns what a server with model m does with the result r. sent has the ids of the diffs that the server has sent since
+// it received the previous result, oldest first.
 func (m ModelVersion) Decide(r Result, sent []uint64) Decision {
 	own := slices.IndexFunc(sent, func(id uint64) bool { return slices.Contains(r.Diffs, id) })
 	switch {
@@ -196,7 +195,7 @@ func (m ModelVersion) Decide(r Result, sent []uint64) Decision {
 		return Add
 	case own == len(sent)-1:
 		return AddOwn
-	default: // what was sent later has this diff, too
+	default: // the result has an older diff, whose changes the latest diff repeats
 		return Refuse
 	}
 }

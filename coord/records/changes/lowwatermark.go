@@ -5,17 +5,17 @@ import (
 	"fmt"
 )
 
-// LowWaterMark is what a model of a cluster must contain to be used. Servers delete their records of
-// these changes, so no model without them can be completed.
+// LowWaterMark is the set of changes that a cluster's model must contain to be used. Servers delete their journal records of
+// these changes, so a model that lacks them cannot catch up by replay.
 type LowWaterMark struct {
 	Epoch   uint64        `json:"clears"`
 	Changes VersionVector `json:"changes"`
 
-	// Config is the configuration with which the models learned that the servers used last.
+	// Config is the configuration of the model that the servers used last.
 	Config string `json:"config,omitempty"`
 }
 
-// Covers reports whether a model can be used.
+// Covers reports whether the model contains all changes in f, or is from a later epoch. An unknown model always does.
 func (m ModelVersion) Covers(f LowWaterMark) bool {
 	if m.Unknown || m.Epoch != f.Epoch {
 		return m.Unknown || m.Epoch > f.Epoch
@@ -39,7 +39,7 @@ func (s VersionVector) Intersection(o VersionVector) VersionVector {
 	return both
 }
 
-// Kept returns the low-water mark of servers that have sent these diffs, which belong to the same model.
+// Kept returns the changes that are in all checkpoints of the diffs' senders. The diffs must be based on the same model.
 func Kept(diffs []Diff) LowWaterMark {
 	f := LowWaterMark{Epoch: diffs[0].Of.Epoch, Changes: diffs[0].Kept}
 	for _, d := range diffs[1:] {
@@ -59,7 +59,7 @@ func ParseLowWaterMark(text []byte) (f LowWaterMark, err error) {
 	return f, nil
 }
 
-// Text returns what ParseFloor reads.
+// Text returns the encoding that ParseLowWaterMark reads.
 func (f LowWaterMark) Text() []byte {
 	text, err := json.Marshal(f)
 	if err != nil {

@@ -16,15 +16,15 @@ type Facts struct {
 	Reports    Reports
 }
 
-// Faulty reports whether the other servers of the model must report, too.
+// Faulty reports whether r names a fault. If so, the model's other servers must publish reports, too.
 func (r Report) Faulty() bool { return len(r.Unreachable) > 0 || r.Disk != "" || r.Withdrawn != "" }
 
-// Cause returns why a registered server should withdraw, or nothing.
+// Cause returns why the registered server that wrote self should withdraw, or "".
 //
-// Only the servers of one machine withdraw, and only if that leaves a cluster without faults. So none does if all
-// are slow, or if all ports are closed.
+// Only the servers of one machine withdraw, and only if that leaves a cluster without faults. So no server withdraws if all are
+// slow, or if all ports are closed.
 func (f Facts) Cause(self Report) string {
-	// A server that does not report has died, which ends its session.
+	// A registered server without a report has probably died. Wait until its session ends.
 	silent := func(id coord.Identity) bool { return !f.Reports.Has(id) }
 	if f.Manifest.Legacy || slices.ContainsFunc(f.Registered, silent) {
 		return ""
@@ -44,16 +44,15 @@ func (f Facts) Persists(self Report) bool {
 		return true
 	}
 
-	// If other machines miss each other as well, one of them is the cause. It can withdraw once this one is back.
+	// If other machines cannot reach each other either, one of them is the cause. It can only withdraw after this server rejoins.
 	links := slices.DeleteFunc(f.faults(), func(x fault) bool { return !x.isLink() })
 	involved := slices.ContainsFunc(links, func(x fault) bool { return x.involves(self) })
 	return involved && f.explains(f.machine(self), links)
 }
 
-// Needs reports whether a server that has withdrawn must return in spite of its fault, because no other one answers
-// or is about to.
+// Needs reports whether a withdrawn server must rejoin despite its fault, because no other server is active or about to be.
 func (f Facts) Needs(self Report) bool {
-	// It could not answer under a hold, or if the cluster has continued without it.
+	// Rejoining is useless during a hold, or after the server was dropped from the roster: it could not answer.
 	dropped := !f.Manifest.Has(self.ID) && f.Manifest.OnDisk()
 	if dropped || f.Manifest.Hold != "" {
 		return false
@@ -64,13 +63,13 @@ func (f Facts) Needs(self Report) bool {
 	return !slices.ContainsFunc(f.Active, isOther) && !slices.ContainsFunc(f.Reports, takesOver)
 }
 
-// canAnswer reports whether a server is active, or would become so if no faulty one took part in its MIX.
+// canAnswer reports whether the server of r is active, or would become active if the faulty servers left its MIX.
 func (f Facts) canAnswer(r Report) bool {
 	waits := r.Standby && r.Disk == "" && slices.Contains(f.Registered, r.Server)
 	return waits || slices.Contains(f.Active, r.Server)
 }
 
-// fault is a failed probe from one server to another. For a hung disk, both are the same.
+// fault is a failed probe from one server to another. For a hung disk, from and to are the same server.
 type fault struct {
 	from, to Report
 	text     string
@@ -105,7 +104,7 @@ func (f Facts) machine(r Report) string {
 	return r.Server.Addr()
 }
 
-// choose returns the machine whose servers withdraw, or nothing.
+// choose returns the machine whose servers should withdraw, or "".
 func (f Facts) choose(faults []fault) string {
 	var candidates []string
 	for _, r := range f.Reports {
@@ -117,7 +116,7 @@ func (f Facts) choose(faults []fault) string {
 		return ""
 	}
 
-	// If a link is cut in one direction, all gateways still reach all servers once its far end has withdrawn.
+	// Prefer the target of a failed probe. If a link is cut in one direction, all gateways reach all remaining servers then.
 	accused := map[string]int{}
 	for _, x := range faults {
 		accused[f.machine(x.to)] = 1
@@ -136,7 +135,7 @@ func (f Facts) explains(machine string, faults []fault) bool {
 
 // canSpare reports whether the model works better without the servers of a machine.
 func (f Facts) canSpare(machine string, faults []fault) bool {
-	remaining := map[string]bool{} // machines
+	remaining := map[string]bool{} // the other machines with registered servers
 	available := map[string]bool{} // ids of their servers
 	answers := false
 	for _, r := range f.Reports {
@@ -151,7 +150,7 @@ func (f Facts) canSpare(machine string, faults []fault) bool {
 		}
 	}
 
-	// Two machines that miss each other cannot tell which of them the clients still reach.
+	// With only two machines that cannot reach each other, neither knows which of them the clients still reach.
 	undecidable := len(remaining) < 2 && slices.ContainsFunc(faults, fault.isLink)
 	keepsHalf := len(remaining) >= 1+f.absent()
 	keepsData := f.Manifest.Ring.Copies == 0 || f.Manifest.Covered(func(id string) bool { return available[id] })

@@ -1,5 +1,5 @@
-// Package health has the reports in which servers say what keeps them from working, and the rule by which
-// one of them withdraws from its model.
+// Package health defines the reports in which servers publish their faults, and the rule by which a faulty server withdraws from
+// its model.
 //
 // A healthy cluster has no reports. While one server of a model reports a fault, all others report, too.
 package health
@@ -26,7 +26,7 @@ const CheckMethod = "check_health"
 type Report struct {
 	Server  coord.Identity `json:"-"`
 	Type    string         `json:"type"`
-	Name    string         `json:"name"`    // of its cluster
+	Name    string         `json:"name"`    // the name of the server's cluster
 	ID      string         `json:"id"`      // see manifest.Server
 	Machine string         `json:"machine"` // see manifest.Server
 
@@ -37,17 +37,17 @@ type Report struct {
 	// Withdrawn is the cause for which the server has given up its registration, or empty.
 	Withdrawn string `json:"withdrawn,omitempty"`
 
-	// Standby is set if the server could become active without the data of any other one.
+	// Standby is set if the server could become active without data from any other server.
 	Standby bool `json:"standby,omitempty"`
 
-	// Acknowledged has the updates that a withdrawn server has acknowledged. It is nil if these are not known, or if the
-	// server has other data that MIX does not share.
+	// Acknowledged has the updates that a withdrawn server has acknowledged. It is nil if they are unknown, or if the server also
+	// has data that MIX does not share.
 	Acknowledged *Updates `json:"acknowledged,omitempty"`
-	// Mixed has those updates of the withdrawn servers that are in this server's model. It is nil if that is not known.
+	// Mixed has the withdrawn servers' updates that this server's model contains. It is nil if they are unknown.
 	Mixed *Updates `json:"mixed,omitempty"`
 }
 
-// Updates are some updates of a model in one epoch.
+// Updates is a set of updates to a model in one epoch.
 type Updates struct {
 	Epoch   uint64                `json:"epoch"`
 	Changes changes.VersionVector `json:"changes,omitempty"`
@@ -123,7 +123,7 @@ func (all Reports) Of(typ, name string) Reports {
 	return slices.DeleteFunc(slices.Clone(all), func(r Report) bool { return r.Type != typ || r.Name != name })
 }
 
-// OfAgents returns the reports of agents. One has a report only while its disk hangs, and names no cluster in it.
+// OfAgents returns the reports of agents. An agent reports only while its disk hangs, and leaves Type and Name empty.
 func (all Reports) OfAgents() Reports { return all.Of("", "") }
 
 // Withdrawn returns the reports of the servers that have withdrawn.
@@ -136,8 +136,8 @@ func (all Reports) Has(server coord.Identity) bool {
 	return slices.ContainsFunc(all, func(r Report) bool { return r.Server == server })
 }
 
-// Shared reports whether a withdrawn server of a model is known to have nothing that is missing without it. That is
-// so if another server has all its updates, or a model that has replaced them.
+// Shared reports whether a withdrawn server is known to hold no unique data: another server has all of its updates, or has a
+// model of a later epoch.
 func (all Reports) Shared(withdrawn Report) bool {
 	own := withdrawn.Acknowledged
 	return own != nil && slices.ContainsFunc(all, func(other Report) bool {

@@ -5,18 +5,18 @@ import "time"
 const (
 	// ProbeLimit is the timeout of a probe. It allows for one lost packet while the connection is opened.
 	ProbeLimit = 1500 * time.Millisecond
-	// confirmTime is how long a reason must last. All servers complete another round of probes within it.
+	// confirmTime is how long a reason to withdraw or rejoin must persist. It allows all servers another round of probes.
 	confirmTime = 2 * time.Second
 
-	// firstProbation is how long a server must be free of faults before it returns. That time doubles up to
-	// lastProbation whenever it withdraws again within relapseTime.
+	// firstProbation is how long a server must be free of faults before it rejoins. That time doubles up to lastProbation
+	// whenever the server withdraws again within relapseTime.
 	firstProbation = 5 * time.Second
 	lastProbation  = 160 * time.Second
 	relapseTime    = 5 * time.Minute
 )
 
-// Timing decides when a server withdraws and returns, so that neither a short fault nor a recurring one makes it flap.
-// The zero value is that of a server which has never withdrawn.
+// Timing decides when a server withdraws and rejoins, so that neither a short fault nor a recurring one makes it flap. The zero
+// value is for a server that has never withdrawn.
 type Timing struct {
 	faulty, healthy, needed streak
 
@@ -24,7 +24,7 @@ type Timing struct {
 	returned  time.Time
 }
 
-// ShouldWithdraw is called regularly for a registered server, with whether Facts.Cause has found a cause.
+// ShouldWithdraw reports whether Facts.Cause has found a cause for long enough. A registered server calls it regularly.
 func (t *Timing) ShouldWithdraw(hasCause bool, now time.Time) bool {
 	return t.faulty.extend(hasCause, now) >= confirmTime
 }
@@ -38,14 +38,14 @@ func (t *Timing) Withdrew(now time.Time) {
 	*t = Timing{probation: probation}
 }
 
-// ShouldReturn is called regularly for a withdrawn server, with the results of Facts.Persists and Facts.Needs.
+// ShouldReturn reports whether to rejoin. A withdrawn server calls it regularly with the results of Facts.Persists and Needs.
 func (t *Timing) ShouldReturn(persists, needed bool, now time.Time) bool {
 	recovered := t.healthy.extend(!persists, now) >= t.probation
 	indispensable := t.needed.extend(needed, now) >= confirmTime
 	return recovered || indispensable
 }
 
-// Returned records that the server has returned.
+// Returned records that the server has rejoined.
 func (t *Timing) Returned(now time.Time) { t.returned = now }
 
 // streak is a period in which a condition has held at every observation.

@@ -18,11 +18,11 @@ import (
 // RevokedPath has a node for the name of each machine or client that was removed.
 const RevokedPath = coord.Root + "/access/revoked"
 
-// Certificate is the latest one that was issued for a name.
+// Certificate describes the latest certificate that was issued for a name.
 type Certificate struct {
 	Name    string    `json:"-"`
 	Role    string    `json:"role"`
-	Address string    `json:"address,omitempty"` // of a machine
+	Address string    `json:"address,omitempty"` // only set for a machine
 	Expires time.Time `json:"expires"`
 	Revoked bool      `json:"-"`
 }

@@ -5,14 +5,14 @@ import (
 	"slices"
 )
 
-// This file counts the copies of keys in machines instead of servers.
+// This file places the copies of each key on different machines, and decides whether a set of members still has all data.
 
 // Located reports whether the ring records the machines of its members. From then on, every new layout
 // puts the owners of a key on different machines, if its owners are on several.
 func (r Ring) Located() bool { return len(r.Machines) > 0 }
 
-// Locate records the machines of all members, and begins a layout if keys must move for that reason.
-// It changes nothing while the machine of a member is unknown, as when that member is away.
+// Locate records the machines of all members, and begins a new layout if that changes the owners of keys. It changes nothing
+// while the machine of any member is unknown, for example because that member is offline.
 func (m Manifest) Locate(registered Servers) Manifest {
 	if m.Ring.Copies < 2 {
 		return m
@@ -67,8 +67,8 @@ func (m Manifest) withMachine(s Server) Manifest {
 	return m
 }
 
-// layoutMachines returns Layout.Machines for some owners. It is nil if they all share one machine, or if
-// none do: the machines then change no key's owners, and earlier releases can still read the layout.
+// layoutMachines returns Layout.Machines for the owners in tokens. It is nil if all share one machine, or if each has its own:
+// machines then affect no key's owners, and earlier releases can still read the layout.
 func (r Ring) layoutMachines(tokens map[string]string) map[string]string {
 	machines := make(map[string]string, len(tokens))
 	for id := range tokens {
@@ -82,7 +82,7 @@ func (r Ring) layoutMachines(tokens map[string]string) map[string]string {
 	return machines
 }
 
-// countMachines returns the number of different machines of some members.
+// countMachines returns the number of distinct machines of the members in ids.
 func countMachines(machines map[string]string, ids []string) int {
 	names := map[string]bool{}
 	for _, id := range ids {
@@ -124,8 +124,8 @@ func (m Manifest) Covered(available func(id string) bool) bool {
 	return true
 }
 
-// Dispensable reports whether a model whose data are divided keeps all of them without some members.
-// If it has no ring, that is only certain for one member.
+// Dispensable reports whether a partitioned model keeps all its data without the members in ids. Without a ring, that is only
+// certain for a single member.
 func (m Manifest) Dispensable(ids []string) bool {
 	if m.Ring.Copies == 0 {
 		return len(ids) <= 1
@@ -133,8 +133,8 @@ func (m Manifest) Dispensable(ids []string) bool {
 	return m.Covered(func(id string) bool { return !slices.Contains(ids, id) })
 }
 
-// survivesMachine reports whether some members share a machine that cannot have accepted updates alone.
-// It can have if there is only one other machine, whose owners were all away and have not collected since.
+// survivesMachine reports whether the missing members are all on one machine that cannot have accepted updates alone. It may have
+// done so if there is only one other machine, whose owners were all offline and have not collected since.
 func (m Manifest) survivesMachine(missing []string) bool {
 	if !m.Ring.Located() || countMachines(m.Ring.Machines, missing) > 1 {
 		return false

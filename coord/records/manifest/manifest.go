@@ -22,25 +22,25 @@ type Manifest struct {
 	// are stored then, and a model with a higher epoch is admissible, too.
 	Legacy bool `json:"-"`
 
-	Cluster  string `json:"cluster"`  // a random id
-	Revision uint64 `json:"revision"` // counts changes
+	Cluster  string `json:"cluster"`  // a random id of the cluster
+	Revision uint64 `json:"revision"` // incremented by each change of the manifest
 	Epoch    Epoch  `json:"epoch"`
 
 	// LowWaterMark is the version vector that every model must contain.
 	LowWaterMark changes.VersionVector `json:"floor"`
-	// Volatile is set while no disk has what the low-water mark demands.
+	// Volatile is set while the changes that the low-water mark demands are only in memory.
 	Volatile bool `json:"volatile,omitempty"`
-	// Uncommitted is set while the model may have data that neither a journal has nor the low-water mark
-	// demands. The next master then makes a commit.
+	// Uncommitted is set while the model may have data that are neither in a journal nor demanded by the low-water mark. The
+	// master of the next MIX then makes a commit.
 	Uncommitted bool `json:"uncommitted,omitempty"`
 	// LossAccepted is when an operator last lowered the low-water mark, in Unix microseconds.
 	LossAccepted uint64 `json:"loss_accepted,omitempty"`
 
-	// Hold names the file that an agent is loading into the servers, or writing from them. Until that
-	// agent clears it, they execute no calls of clients.
+	// Hold names the file that an agent is loading into the servers, or exporting from them. The servers execute no client calls
+	// until that agent clears the field.
 	Hold string `json:"hold,omitempty"`
-	// Replacing is set with a Hold under which the servers exchange one whole model for another. Proxies then let
-	// calls wait, and servers that each have all of the model answer queries.
+	// Replacing is set during a Hold that replaces the whole model. Proxies then delay calls instead of failing them, and servers
+	// that each have the whole model still answer queries.
 	Replacing bool `json:"replacing,omitempty"`
 
 	// Roster has the servers that have been admitted and have not left, by their ids.
@@ -49,8 +49,8 @@ type Manifest struct {
 
 	// Restored is the revision of the cached manifest from which this one was last rebuilt; see Recover.
 	Restored uint64 `json:"restored,omitempty"`
-	// Restores counts the steps back of the coordination service. Only a copy from before the last
-	// one has a revision that can be compared with Restored.
+	// Restores counts how often the coordination service has lost recent writes, as by a restore. Only the revision of a cached
+	// manifest from before the last such loss can be compared with Restored.
 	Restores uint64 `json:"restores,omitempty"`
 }
 
@@ -59,20 +59,19 @@ type Epoch struct {
 	// Number is 0 at first. Later epochs are numbered by their start in Unix microseconds, so
 	// that no number is used twice, even after the coordination service was restored.
 	Number uint64 `json:"number"`
-	Cause  string `json:"cause,omitempty"` // of its start
-	// Marker is the run of a synthetic change that only the loaded model has; 0 if the epoch
-	// began with an empty model.
+	Cause  string `json:"cause,omitempty"` // why the epoch began
+	// Marker is the incarnation of a synthetic change that only the loaded model has; 0 if the epoch began with an empty model.
 	Marker uint64 `json:"marker,omitempty"`
 	// Parts is set if several servers have loaded files of their own, each with updates that
 	// they had not shared yet.
 	Parts  bool   `json:"parts,omitempty"`
-	Config string `json:"config"` // with which the model learns
+	Config string `json:"config"` // the model's configuration
 }
 
 // Began returns the time of the epoch's start. It can be in the future if a clock was ahead when this or an earlier epoch began.
 func (e Epoch) Began() time.Time { return time.UnixMicro(int64(e.Number)) }
 
-// Causes of epochs. That of the method load is "load ID".
+// The causes of epochs. The method load uses the cause "load ID".
 const (
 	Clear         = "clear"
 	Backup        = "backup" // a tool or an agent has sent the model
@@ -81,7 +80,7 @@ const (
 
 // Member is an entry of the roster.
 type Member struct {
-	Address string `json:"address"` // the last one, as host:port
+	Address string `json:"address"` // the member's last known host:port
 	Disk    bool   `json:"disk"`    // whether it has a state directory
 }
 
@@ -90,7 +89,7 @@ func (m Manifest) Admits(v changes.ModelVersion) bool {
 	return (m.Legacy || v.Epoch == m.Epoch.Number) && v.Covers(m.LegacyLowWaterMark())
 }
 
-// LegacyLowWaterMark returns what release e1f43a6 records of a manifest.
+// LegacyLowWaterMark returns the subset of the manifest that a legacy record stores.
 func (m Manifest) LegacyLowWaterMark() changes.LowWaterMark {
 	return changes.LowWaterMark{Epoch: m.Epoch.Number, Changes: m.LowWaterMark, Config: m.Epoch.Config}
 }
@@ -116,8 +115,8 @@ func (m Manifest) Away(registered Servers) (ids []string) {
 	return ids
 }
 
-// Dormant reports whether the model is only on the disks of members that are away. A server
-// without a model must wait for one of them, even if the low-water mark demands nothing yet.
+// Dormant reports whether the model exists only on the disks of offline members. A server without a model must wait for one of
+// them, even if the low-water mark demands nothing yet.
 func (m Manifest) Dormant(registered Servers) bool {
 	return m.OnDisk() && !slices.ContainsFunc(registered, func(s Server) bool { return m.Has(s.ID) })
 }
@@ -135,7 +134,7 @@ func (m Manifest) Forget(id string) Manifest {
 	return m.keep(func(other string, _ Member) bool { return other != id })
 }
 
-// AcceptLoss forgets all members that are away and lets the newest remaining model replace the low-water mark.
+// AcceptLoss drops all offline members and resets the low-water mark, so that the newest remaining model becomes usable.
 func (m Manifest) AcceptLoss(registered Servers, now time.Time) Manifest {
 	if m.Legacy {
 		return Manifest{Legacy: true, Epoch: Epoch{Config: m.Epoch.Config}}
@@ -145,9 +144,9 @@ func (m Manifest) AcceptLoss(registered Servers, now time.Time) Manifest {
 	return m
 }
 
-// Begin starts an epoch, whose number it chooses. Members that are away have nothing of it, and
-// are dropped. onDisk reports whether a disk has the model with the epoch's marker. If there is a
-// ring, all members become owners, and so does every other server that loads a part of a model.
+// Begin starts the epoch e, and assigns its number. Offline members have no data of the new epoch, and are dropped. onDisk
+// reports whether a disk has the model with the epoch's marker. If there is a ring, all members become owners, and so does every
+// other server that loads a part of a model.
 func (m Manifest) Begin(e Epoch, onDisk bool, registered Servers, now time.Time) Manifest {
 	m = m.running(registered)
 	e.Number = later(m.Epoch.Number, now)
@@ -166,7 +165,7 @@ func (m Manifest) Begin(e Epoch, onDisk bool, registered Servers, now time.Time)
 	return m.restartRing(e.Marker == 0)
 }
 
-// Raise adds changes of a model of an epoch to the low-water mark.
+// Raise adds the changes in more, which belong to the given epoch, to the low-water mark.
 func (m Manifest) Raise(epoch uint64, more changes.VersionVector) Manifest {
 	if epoch != m.Epoch.Number { // only with Legacy
 		m.Epoch.Number, m.LowWaterMark = epoch, nil
@@ -175,15 +174,15 @@ func (m Manifest) Raise(epoch uint64, more changes.VersionVector) Manifest {
 	return m
 }
 
-// Demands reports whether the low-water mark contains some changes.
+// Demands reports whether the low-water mark contains all of the given changes.
 func (m Manifest) Demands(some changes.VersionVector) bool {
 	return changes.ModelVersion{Changes: m.LowWaterMark}.Covers(changes.LowWaterMark{Changes: some})
 }
 
-// Recover undoes a step back of the coordination service, such as a restore, with the copy that a
-// server of the same cluster has cached. Epochs and accepted losses only move forward, and so does
-// the low-water mark between them. Roster and ring are those of the latest copy, even if a server with an
-// earlier one has changed the manifest since. changed is false if the copy adds nothing.
+// Recover repairs m after the coordination service has lost writes, as by a restore. cached is a server's copy of the same
+// cluster's manifest. Epochs and accepted losses only move forward, and so does the low-water mark between them. Roster and ring
+// are taken from the latest copy, even if a server with an older copy has changed the manifest since. changed is false if cached
+// adds nothing.
 func (m Manifest) Recover(cached Manifest) (next Manifest, changed bool) {
 	order := slices.Compare([]uint64{cached.Epoch.Number, cached.LossAccepted}, []uint64{m.Epoch.Number, m.LossAccepted})
 	switch {
@@ -220,7 +219,7 @@ func (m Manifest) running(registered Servers) Manifest {
 	return m.keep(func(id string, _ Member) bool { return registered.Has(id) })
 }
 
-// keep returns a manifest with a roster of its own, which has the wanted members.
+// keep returns m with a new roster map that has only the members for which wanted is true.
 func (m Manifest) keep(wanted func(id string, x Member) bool) Manifest {
 	roster := make(map[string]Member, len(m.Roster)+1)
 	var former []string
@@ -236,7 +235,7 @@ func (m Manifest) keep(wanted func(id string, x Member) bool) Manifest {
 	return m.without(former)
 }
 
-// later returns the time in Unix microseconds, but more than an earlier result even if clocks differ.
+// later returns now in Unix microseconds, but at least before+1, so that results grow even if clocks differ.
 func later(before uint64, now time.Time) uint64 {
 	return max(before+1, uint64(max(now.UnixMicro(), 0)))
 }

@@ -10,7 +10,7 @@ import (
 
 // Table finds the owners of keys in one layout.
 type Table struct {
-	ring     *coord.Ring // of identities whose ports are indexes of ids
+	ring     *coord.Ring // the Port of each identity in it is an index into ids
 	ids      []string
 	machines map[string]string // see Layout.Machines
 }
@@ -66,10 +66,10 @@ func (t Table) Owns(id string, key []byte, n int) bool {
 // Placement is a manifest that is prepared for routing calls. It is immutable.
 type Placement struct {
 	Manifest
-	Table // of the present layout
+	Table // the table of the current layout
 	Stamp Stamp
 
-	history []Table // of Ring.Layouts
+	history []Table // one table for each of Ring.Layouts
 }
 
 // Placement returns the manifest's placement.
@@ -87,8 +87,7 @@ func (m Manifest) Identity(id string) coord.Identity {
 	return identity
 }
 
-// MemberAt returns the id of the member with an address, or "". Of several, it is the one that has
-// returned last.
+// MemberAt returns the id of the member with an address, or "". If several have it, the one that rejoined last is chosen.
 func (m Manifest) MemberAt(address string) (latest string) {
 	for id, member := range m.Roster {
 		if member.Address != address {
@@ -104,7 +103,7 @@ func (m Manifest) MemberAt(address string) (latest string) {
 // MachineAt returns the machine of the member with an address, or "" if that is not recorded.
 func (m Manifest) MachineAt(address string) string { return m.Ring.Machines[m.MemberAt(address)] }
 
-// Complete reports whether a member has all data of a key: it has owned it ever since it last collected.
+// Complete reports whether a member has all data of a key: it has owned the key ever since its last anti-entropy round.
 func (p *Placement) Complete(id string, key []byte) bool {
 	return p.OwnedSince(id, key, p.Ring.Progress[id].Collected)
 }

@@ -5,16 +5,15 @@ import (
 	"slices"
 )
 
-// Ring says which members own which keys, in a cluster whose servers keep data that MIX does not
-// carry. The zero value is that of other clusters, and of one whose ring is not recorded yet.
+// Ring says which members own which keys, in a cluster whose servers keep data that MIX does not carry. It is zero in other
+// clusters, and until the ring has been recorded.
 type Ring struct {
 	// Copies is how many members own a key. If it is 1, data never move between them.
 	Copies int `json:"copies"`
-	// Version grows with each change of the layout, and whenever a member may have missed updates.
-	// Every owner then collects the data of its keys from all members.
+	// Version grows with each change of the layout, and whenever a member may have missed updates. Every owner then runs
+	// anti-entropy: it collects the data of its keys from all members.
 	Version uint64 `json:"version"`
-	// Layouts are the present layout, which is the last, and all earlier ones back to the latest
-	// under which all owners have collected.
+	// Layouts has the layouts in order, from the latest under which all owners have collected their data to the current one.
 	Layouts []Layout `json:"layouts"`
 	// Progress has an entry for each present owner, by its id.
 	Progress map[string]Progress `json:"progress"`
@@ -24,9 +23,9 @@ type Ring struct {
 
 // Layout is a set of owners.
 type Layout struct {
-	Since uint64 `json:"since"` // the version with which it has begun
-	// Tokens decide the owners' places on the ring, by their ids. A token is the address at which
-	// its server became an owner, so that the ring is that of the original, or else its id.
+	Since uint64 `json:"since"` // the ring version at which the layout began
+	// Tokens decide the owners' positions on the ring, by their ids. A token is the address at which the server became an owner,
+	// which gives the same ring as in the original. If that address is already taken, the token is the server's id.
 	Tokens map[string]string `json:"tokens"`
 	// Machines has the machine of each owner, by its id. The second owner of a key is the next one on the
 	// ring that is on another machine than the first. Without Machines, it is simply the next one.
@@ -38,16 +37,16 @@ func (l Layout) SameOwners(other Layout) bool {
 	return maps.Equal(l.Tokens, other.Tokens) && maps.Equal(l.Machines, other.Machines)
 }
 
-// Progress has the versions of an owner's latest steps.
+// Progress records the ring versions at which an owner last rejoined, ran anti-entropy, and missed an update.
 type Progress struct {
-	Returned  uint64 `json:"returned"`  // since which it receives all updates of its keys
-	Collected uint64 `json:"collected"` // under which it has stored what all members have of its keys
-	// Bypassed is a version under which an update of its keys went only to others since it returned, or 0.
+	Returned  uint64 `json:"returned"`  // since this version, the owner receives all updates of its keys
+	Collected uint64 `json:"collected"` // under this version, it has fetched its keys' data from all members
+	// Bypassed is a version under which an update of the owner's keys missed it since it rejoined, or 0.
 	Bypassed uint64 `json:"bypassed,omitempty"`
 }
 
-// maxLayouts bounds the history. An owner that has last collected under an earlier layout answers
-// no reads until it has done so again.
+// maxLayouts bounds Ring.Layouts. An owner whose last anti-entropy round is older than all of them answers no reads until it has
+// completed another.
 const maxLayouts = 32
 
 // Layout returns the present layout.
@@ -61,12 +60,12 @@ func (r Ring) Layout() Layout {
 // Owner reports whether a member owns keys.
 func (m Manifest) Owner(id string) bool { return m.Ring.Layout().Tokens[id] != "" }
 
-// Collected reports whether all owners have collected under a version or a later one.
+// Collected reports whether all owners have completed anti-entropy under the given ring version or a later one.
 func (m Manifest) Collected(version uint64) bool {
 	return !slices.ContainsFunc(slices.Collect(maps.Values(m.Ring.Progress)), func(p Progress) bool { return p.Collected < version })
 }
 
-// Found records the ring of a cluster that has used the addresses of its members so far.
+// Found creates the ring, unless it exists. The members' addresses become their tokens, so that no key moves.
 func (m Manifest) Found(copies int) Manifest {
 	if m.Ring.Copies > 0 {
 		return m
@@ -75,8 +74,8 @@ func (m Manifest) Found(copies int) Manifest {
 	return m.restartRing(true)
 }
 
-// WithCopies changes how many members own a key. All members become owners, and answer no reads until they have
-// collected. Copies may only be taken away in an epoch that has none yet.
+// WithCopies changes how many members own a key. All members become owners, and answer no reads until they have run anti-entropy.
+// The number may only be lowered in an epoch that has no replicated data yet.
 func (m Manifest) WithCopies(copies int) Manifest {
 	if m.Ring.Copies == copies {
 		return m
@@ -85,7 +84,7 @@ func (m Manifest) WithCopies(copies int) Manifest {
 	return m.restartRing(copies == 1)
 }
 
-// Own makes a member an owner, if it is none, and records that it may have missed updates.
+// Own makes a member an owner, unless it already is, and records that it has rejoined and may have missed updates.
 func (m Manifest) Own(id string) Manifest {
 	if m.Owner(id) {
 		m = m.Renew()
@@ -98,8 +97,8 @@ func (m Manifest) Own(id string) Manifest {
 	})
 }
 
-// Bypass records that an update which was routed by a stamp has not reached an owner. That does not
-// matter if the owner has returned since, because it then collects the update.
+// Bypass records that an update, routed with the given stamp, has not reached the owner id. It changes nothing if the owner has
+// rejoined since, because its anti-entropy round then fetches the update.
 func (m Manifest) Bypass(id string, routed Stamp) Manifest {
 	now := m.stamp()
 	progress, owner := m.Ring.Progress[id]
@@ -111,7 +110,7 @@ func (m Manifest) Bypass(id string, routed Stamp) Manifest {
 	return m.withProgress(id, func(p *Progress) { p.Bypassed = routed.Ring })
 }
 
-// Resign gives a member's keys to the other owners. It stays in the roster, so that they collect from it.
+// Resign gives a member's keys to the other owners. It stays in the roster, so that they can fetch its data.
 func (m Manifest) Resign(id string) Manifest {
 	if !m.Owner(id) {
 		return m
@@ -121,14 +120,14 @@ func (m Manifest) Resign(id string) Manifest {
 	return m.withLayout(tokens)
 }
 
-// Renew makes all owners collect again.
+// Renew increments the ring's version, which makes all owners run anti-entropy again.
 func (m Manifest) Renew() Manifest {
 	m.Ring.Version++
 	return m
 }
 
-// Collect records that an owner has collected under a version. A receipt for an earlier layout
-// does not count: the owner may have lost keys and gained them again since.
+// Collect records that an owner has completed anti-entropy under a ring version. A round under an earlier layout does not count:
+// the owner may have lost keys and gained them again since.
 func (m Manifest) Collect(id string, version uint64) Manifest {
 	if !m.Owner(id) || version < m.Ring.Layout().Since {
 		return m
@@ -168,7 +167,7 @@ func (m Manifest) withToken(tokens map[string]string, id string) map[string]stri
 	return more
 }
 
-// withLayout begins a layout.
+// withLayout begins a new layout whose owners have the given tokens.
 func (m Manifest) withLayout(tokens map[string]string) Manifest {
 	m = m.Renew()
 	progress := make(map[string]Progress, len(tokens))
@@ -203,7 +202,7 @@ func (m Manifest) pruned() Manifest {
 	return m
 }
 
-// without takes former members out of the ring. Owners that could not reach them try again.
+// without removes former members from the ring. The new version makes owners that could not reach them retry anti-entropy.
 func (m Manifest) without(ids []string) Manifest {
 	if m.Ring.Copies == 0 || len(ids) == 0 {
 		return m

@@ -12,7 +12,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/version"
 )
 
-// Server is a registered server. Those of release e1f43a6 and of the original have no ID.
+// Server is a registered server. Legacy servers and those of the original have no ID.
 type Server struct {
 	Identity coord.Identity `json:"-"`
 	ID       string         `json:"id"`

@@ -10,9 +10,9 @@ import (
 // Stamp says by which manifest a call was routed. Proxies and servers append it to the cluster's
 // name, the first argument of every call, which servers without manifests ignore.
 type Stamp struct {
-	Cluster uint32 // a checksum of its id
+	Cluster uint32 // a checksum of the cluster's id
 	Epoch   uint64
-	Ring    uint64 // its version; 0 if the call does not depend on it
+	Ring    uint64 // the ring's version; 0 if the call does not depend on the ring
 }
 
 // The methods that proxies call on servers, without arguments.
@@ -31,7 +31,7 @@ func (m Manifest) stamp() Stamp {
 	return Stamp{crc32.ChecksumIEEE([]byte(m.Cluster)), m.Epoch.Number, m.Ring.Version}
 }
 
-// stampSize is that of an encoded stamp. It begins with a zero byte, which no cluster's name has.
+// stampSize is the length of an encoded stamp. A stamp begins with a zero byte, which no cluster's name has.
 const stampSize = 1 + 4 + 8 + 8
 
 // Append appends the stamp to a cluster's name.
@@ -57,8 +57,8 @@ func Unstamped(name []byte) []byte {
 	return name
 }
 
-// Before reports whether a server with the stamp own knows better. One that is behind the caller
-// loses nothing by executing its calls.
+// Before reports whether s is outdated for a server whose manifest has the stamp own. A newer s is accepted, because a server
+// that lags behind its caller loses nothing by executing the call.
 func (s Stamp) Before(own Stamp) bool {
 	return s.Cluster != own.Cluster || s.Epoch < own.Epoch || s.Epoch == own.Epoch && s.Ring != 0 && s.Ring < own.Ring
 }

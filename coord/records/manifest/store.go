@@ -18,12 +18,12 @@ type Store struct {
 // Record is a manifest as it was read.
 type Record struct {
 	Manifest
-	version int64 // of its node; absent if there is none
+	version int64 // the version of the manifest's node, or the constant absent
 }
 
 const absent = -1
 
-// Absent reports whether there was no node, not even an empty one.
+// Absent reports whether the manifest's node did not exist. An empty node does not count as absent.
 func (r Record) Absent() bool { return r.version == absent }
 
 // Path returns the path of the manifest's node.
@@ -64,8 +64,7 @@ func Conflict(err error) bool {
 	return errors.Is(err, coord.ErrChanged) || errors.Is(err, coord.ErrUncertain) || errors.Is(err, coord.ErrExists)
 }
 
-// Change returns the next manifest, or an error if there must be none. It must recognize its own
-// earlier result and return it unchanged.
+// Change returns the next manifest, or an error to abort the update. It must be idempotent, because Update may retry it.
 type Change func(m Manifest, registered Servers) (Manifest, error)
 
 // Update applies a change to the present manifest, again after each conflict. It writes nothing

@@ -55,7 +55,7 @@ func (m Manifest) Text() []byte {
 	if m.LowWaterMark == nil {
 		m.LowWaterMark = changes.VersionVector{}
 	}
-	m = m.keep(func(string, Member) bool { return true }) // never null
+	m = m.keep(func(string, Member) bool { return true }) // makes the roster non-nil, so that it is not encoded as null
 
 	version := uint64(firstVersion)
 	if slices.ContainsFunc(m.Ring.Layouts, Layout.spread) {

@@ -1,9 +1,10 @@
-// Package names detects calls to a server whose name means another model.
+// Package names detects calls that reach a server under the name of another model.
 //
-// The original's servers ignore that name, and clients rely on it. A name is therefore only wrong if a model has it.
+// The original's servers ignore the name in a call, and clients rely on that. A name is therefore only wrong if another model has
+// it.
 //
-// Most servers are only called by proxies, and never need the names. If all of them watched the configurations, each
-// change of one model would cost every server something. So a server follows the names only while calls depend on them.
+// Most servers are only called by proxies, and never need the names. If all of them watched the configurations, each change of
+// one model would cost every server some work. So a server watches the names only while calls depend on them.
 package names
 
 import (
@@ -24,7 +25,7 @@ const (
 	retryPause = time.Second
 	// patience is how long calls wait for the present names, before they use the last ones that were read.
 	patience = time.Second
-	// linger is how long the names are still followed after a call has needed them, at least.
+	// linger is the minimum time for which the names are still watched after a call has needed them.
 	linger = 5 * time.Second
 	// restPeriod is how often the names are read while no call needs them. It limits their age during an outage.
 	restPeriod = 10 * time.Minute
@@ -33,10 +34,10 @@ const (
 // Others knows the names of the other models. It keeps them while the coordination service does not answer.
 type Others struct {
 	last   atomic.Pointer[reading] // nil until the names have been read
-	needed atomic.Bool             // whether a call has depended on them lately
+	needed atomic.Bool             // whether a call has needed the names lately
 }
 
-// reading has the names at one time.
+// reading is a snapshot of the models' names.
 type reading struct {
 	others map[string]bool
 	own    string
@@ -45,8 +46,8 @@ type reading struct {
 
 	follower *follower
 	followed bool                      // whether a change of the names leads to another reading
-	replaced chan struct{}             // closed when there is one
-	deadline atomic.Pointer[time.Time] // until which calls wait for that; nil before the first one
+	replaced chan struct{}             // closed when a newer reading exists
+	deadline atomic.Pointer[time.Time] // until when calls wait for a newer reading; nil until one waits
 }
 
 // Own returns the name by which users know the model of the server's cluster, and false until it has been read.
@@ -61,7 +62,7 @@ func (o *Others) Own() (name string, known bool) {
 	}
 }
 
-// Has reports whether a client means another model by a name. known is false until the names have been read.
+// Has reports whether name belongs to another model. known is false until the names have been read.
 func (o *Others) Has(name []byte) (has, known bool) {
 	r := o.last.Load()
 	if r == nil {
@@ -73,7 +74,7 @@ func (o *Others) Has(name []byte) (has, known bool) {
 	return o.present(r).others[string(name)], true
 }
 
-// present returns the present names, given the last reading. If they are not followed yet, it waits a moment for that.
+// present returns the current names, given the last reading. If they are not being watched, it waits briefly for a new one.
 func (o *Others) present(last *reading) *reading {
 	if !o.needed.Load() { // so that concurrent calls do not write to one cache line
 		o.needed.Store(true)
@@ -95,7 +96,7 @@ func (o *Others) Follow(ctx context.Context, c coord.Coordinator, own activity.C
 	f := &follower{Others: o, coordinator: c, own: own, demand: make(chan struct{}, 1)}
 	rival := c.Watch(ctx, coord.ConfigPath(own.Type, wanted.Rival(own.Name)))
 	for ctx.Err() == nil {
-		wait.Woken(rival) // the reading will show what has changed so far
+		wait.Woken(rival) // discard pending events, because the next reading includes their changes
 		if f.read(ctx, nil) != nil {
 			wait.Sleep(ctx, retryPause)
 			continue
@@ -117,14 +118,14 @@ type follower struct {
 	coordinator coord.Coordinator
 	own         activity.Cluster
 	demand      chan struct{} // receives when a call needs names that are not followed
-	pairs       routes.Pairs  // as last read; only that of the server's own name is used
+	pairs       routes.Pairs  // as last read; only the pair of the server's own name is used
 }
 
 // followWhileNeeded reads the names after each change, until no call has needed them for a while.
 func (f *follower) followWhileNeeded(ctx context.Context) {
 	watches := coord.NewWatches(ctx, f.coordinator)
 	defer watches.Close()
-	defer wait.Woken(f.demand) // later calls may have repeated it
+	defer wait.Woken(f.demand) // discard wake-ups from calls that arrived meanwhile
 	check := time.NewTicker(linger)
 	defer check.Stop()
 
@@ -146,7 +147,7 @@ func (f *follower) followWhileNeeded(ctx context.Context) {
 	}
 }
 
-// read replaces the last reading. It adds the paths that it reads to some watches, unless these are nil.
+// read replaces the last reading. Unless watches is nil, it adds the paths that it reads to them.
 func (f *follower) read(ctx context.Context, watches *coord.Watches) error {
 	if watches != nil {
 		types, err := f.coordinator.Children(ctx, coord.Configs)
@@ -184,7 +185,7 @@ func (f *follower) read(ctx context.Context, watches *coord.Watches) error {
 	return nil
 }
 
-// interpret returns the names for the server of a cluster. pair is that of its name, or nil.
+// interpret builds the reading for a server of the cluster own. pair is the Pair of that cluster's name, or nil.
 func interpret(own activity.Cluster, clusters []activity.Cluster, pair *wanted.Pair) *reading {
 	pairs := slices.DeleteFunc(assumePairs(clusters), func(p wanted.Pair) bool { return p.Type == own.Type && p.Name == wanted.Base(own.Name) })
 	if pair != nil {
@@ -219,7 +220,7 @@ func assumePairs(clusters []activity.Cluster) (pairs []wanted.Pair) {
 // isSecond reports whether a cluster is NAME@2.
 func isSecond(c activity.Cluster) bool { return c.Name != wanted.Base(c.Name) }
 
-// others returns the names by which clients mean other models than one.
+// others returns the names and aliases of all models except own.
 func others(own activity.Cluster, clusters []activity.Cluster, pairs []wanted.Pair) map[string]bool {
 	names := map[string]bool{}
 	for _, c := range clusters {
@@ -233,8 +234,8 @@ func others(own activity.Cluster, clusters []activity.Cluster, pairs []wanted.Pa
 	return names
 }
 
-// aliases returns the names that mean a cluster, each with and without its type. After a promotion, the
-// cluster NAME is the challenger, and NAME means the other one.
+// aliases returns the names by which clients can address c, each with and without its type. After a promotion, the cluster NAME
+// runs the challenger, and the name NAME means the cluster NAME@2.
 func aliases(c activity.Cluster, pairs []wanted.Pair) []string {
 	name := wanted.Names(pairs).Model(c.Type, c.Name)
 	all := []string{name, c.Type + "/" + name}

@@ -18,8 +18,8 @@ func standardErrors(n uint64) float64 {
 	return math.Sqrt((1 + 1/t) * math.Log((t+1)/(alpha*alpha)))
 }
 
-// difference returns the mean difference of some pairs, side 0 minus side 1, and the half width of its interval.
-// They have at least two examples.
+// difference returns the mean difference of the losses in all, side 0 minus side 1, and the half width of its interval. It needs
+// at least two examples.
 func difference(all []Pairs) (mean, halfWidth float64) {
 	var examples uint64
 	var squares, largest float64
@@ -40,7 +40,7 @@ func difference(all []Pairs) (mean, halfWidth float64) {
 			off := b.Sum - mean*b.Weight
 			between += off * off
 		}
-		variance = max(variance, between*float64(n)/float64(n-3)) // as that of Student's t, since the periods are few
+		variance = max(variance, between*float64(n)/float64(n-3)) // the variance of Student's t, since there are few periods
 	}
 	// Rare examples with large weights may have been fewer than usual so far, so one more is assumed.
 	variance += largest * largest

@@ -19,7 +19,7 @@ func (t *Tally) Text() []byte {
 	return text
 }
 
-// Record stores the text of a run's tally for the model with a name.
+// Record stores the encoded tally of one proxy incarnation for the named model.
 func Record(ctx context.Context, c coord.Coordinator, name, run string, text []byte) error {
 	dir := wanted.TalliesPath(name)
 	_, err := c.Set(ctx, dir+"/"+run, text)
@@ -33,7 +33,7 @@ func Record(ctx context.Context, c coord.Coordinator, name, run string, text []b
 	return err
 }
 
-// Recorded returns the stored tallies of a pair's trial, by their runs.
+// Recorded returns the stored tallies of a pair's trial, by proxy incarnation.
 func Recorded(ctx context.Context, c coord.Coordinator, pair wanted.Pair) (map[string]Tally, error) {
 	nodes, err := c.List(ctx, wanted.TalliesPath(pair.Name), nil)
 	all := map[string]Tally{}

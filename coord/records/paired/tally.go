@@ -11,19 +11,19 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/wire/trial"
 )
 
-// Tally is what one run of a proxy has counted in a trial. Its arrays are indexed by wanted.Side, so they stay
-// valid through promotions.
+// Tally is what one incarnation of a proxy has counted in a trial. Its arrays are indexed by wanted.Side, so they stay valid
+// through promotions.
 type Tally struct {
 	Trial       string   `json:"trial"` // as in wanted.Pair
 	Incarnation string   `json:"run"`   // random
-	Calls       [2]Calls `json:"calls"` // that were copied to each side
+	Calls       [2]Calls `json:"calls"` // the calls that were copied to each side
 	Pairs       Pairs    `json:"pairs"`
 }
 
-// Calls counts copies.
+// Calls counts the calls that a proxy has copied to one model.
 type Calls struct {
 	Copied  uint64 `json:"copied"`            // updates that were executed
-	Missed  uint64 `json:"missed"`            // updates that were not, for whatever reason
+	Missed  uint64 `json:"missed"`            // updates that were not executed, for whatever reason
 	Refused uint64 `json:"refused"`           // updates and predictions that the model has answered with an error
 	Refusal string `json:"refusal,omitempty"` // the last such error
 }
@@ -45,46 +45,45 @@ type Pairs struct {
 	// These describe the differences of the losses, side 0 minus side 1.
 	Squares   float64 `json:"squares"`
 	Largest   float64 `json:"largest"`
-	Blocks    []Block `json:"blocks"` // of successive examples; only the last one can be incomplete
+	Blocks    []Block `json:"blocks"` // sums of successive examples; only the last can be incomplete
 	BlockSize uint64  `json:"block_size"`
 }
 
 // Side has the sums for one model.
 type Side struct {
-	Loss    float64 `json:"loss"`    // of trial.Score
-	Squares float64 `json:"squares"` // of that
+	Loss    float64 `json:"loss"`    // the sum of the losses in trial.Score
+	Squares float64 `json:"squares"` // the sum of their squares
 	Wrong   float64 `json:"wrong"`
-	// Unanswered counts the examples to which only this model had no answer, once it has had any.
+	// Unanswered counts the examples to which only this model had no answer, after its first answer.
 	Unanswered uint64 `json:"unanswered"`
 	Trained    bool   `json:"trained"`
-	Silent     uint64 `json:"silent"` // the same before that
+	Silent     uint64 `json:"silent"` // like Unanswered, but before the model's first answer
 }
 
-// Label counts the examples of a label, and how many of them each model has found.
+// Label counts the examples of a label, and how many of them each model has predicted correctly.
 type Label struct {
 	Examples uint64    `json:"examples"`
 	Found    [2]uint64 `json:"found"`
 }
 
-// Block has the sums of some differences and of their weights.
+// Block has the sum of the loss differences of successive examples, and the sum of their weights.
 type Block struct {
 	Sum    float64 `json:"sum"`
 	Weight float64 `json:"weight"`
 }
 
 const (
-	// maxBlocks is the number of blocks at which every two are joined.
+	// maxBlocks is the number of blocks at which adjacent blocks are merged in pairs.
 	maxBlocks = 64
 	// maxLabels bounds the size of a tally. Further labels count only in the sums.
 	maxLabels = 200
-	// maxLogLoss is that of a probability of one in a million, so that no single answer decides a comparison.
+	// maxLogLoss caps the log loss at that of a probability of 1e-6, so that no single answer decides a comparison.
 	maxLogLoss = 13.8
 	// maxTerm keeps all sums and their squares finite.
 	maxTerm = 1e100
 )
 
-// Add adds the reports of both sides on one call. The sums begin again if a model has been replaced, and so do the counts
-// of its calls.
+// Add adds both models' reports on one call. If a model has been replaced, the sums and that model's call counts are reset.
 func (t *Tally) Add(reports [2]trial.Report) {
 	p := &t.Pairs
 	n := min(len(reports[0].Scores), len(reports[1].Scores))
@@ -132,7 +131,7 @@ func (p *Pairs) add(scores [2]trial.Score) {
 	p.addDifference(weight*(losses[0]-losses[1]), weight)
 }
 
-// commonWeight returns the weight of an example. A model without a column for it reports 1.
+// commonWeight combines the weights that the two models report for an example. A model without a weight column reports 1.
 func commonWeight(a, b float64) float64 {
 	switch {
 	case a == 1:

@@ -26,7 +26,7 @@ type Verdict struct {
 	Current    Metrics     `json:"current"`
 	Challenger Metrics     `json:"challenger"`
 	RareLabels []Recall    `json:"rare_labels,omitempty"` // the rarest first
-	Calls                  // that were copied to the challenger
+	Calls                  // the calls that were copied to the challenger
 }
 
 // Difference is the challenger's mean loss minus that of the current model, with its interval.
@@ -37,7 +37,7 @@ type Difference struct {
 	High    float64       `json:"high"`
 }
 
-// Metrics are the weighted means of one model. They are those of a classifier or of a regression.
+// Metrics are the weighted means of one model: Accuracy and LogLoss for a classifier, MAE and RMSE for a regression.
 type Metrics struct {
 	Examples uint64   `json:"examples"`
 	Accuracy *float64 `json:"accuracy,omitempty"`
@@ -48,7 +48,7 @@ type Metrics struct {
 	Unanswered uint64 `json:"unanswered"`
 }
 
-// Recall says how many examples of a label each model has found.
+// Recall says how many examples of a label each model has predicted correctly.
 type Recall struct {
 	Label      string `json:"label"`
 	Examples   uint64 `json:"examples"`
@@ -57,15 +57,15 @@ type Recall struct {
 }
 
 const (
-	// leastExamples are needed for any verdict.
+	// leastExamples is the minimum number of examples for a verdict.
 	leastExamples = 200
 	// mostSilent is how many examples an empty model may leave unanswered before its first ones are learned.
 	mostSilent = 2000
-	// leastOthers of a classifier's examples must have another label than the most frequent one.
+	// leastOthers is the minimum number of a classifier's examples whose label is not the most frequent one.
 	leastOthers = 10
 	// margin is the share of the current model's loss below which a difference has no practical value.
 	margin = 0.01
-	// tolerated is the share of missed calls or of missing answers up to which the pairs stand for all examples.
+	// tolerated is the largest share of missed calls or missing answers with which the comparison is still representative.
 	tolerated = 0.01
 	// rare is the share of the examples below which a label is rare.
 	rare = 0.1
@@ -74,7 +74,7 @@ const (
 // Trial describes the two models as they are now.
 type Trial struct {
 	Regression bool
-	Challenger int       // its side
+	Challenger int       // the challenger's index, as in wanted.Side
 	Models     [2]uint64 // by side; see trial.ModelID
 }
 
@@ -194,7 +194,7 @@ func (c *comparison) margin() float64 {
 	return margin * current.Loss / c.total.Weight
 }
 
-// judgeSilence completes a verdict without pairs if only one model answers at all, and reports whether that is so.
+// judgeSilence completes v if only one of the models has answered at all, and reports whether that is the case.
 func (c *comparison) judgeSilence(v *Verdict) bool {
 	current, challenger := c.total.Sides[1-c.Challenger].Silent, c.total.Sides[c.Challenger].Silent
 	switch {
@@ -256,7 +256,7 @@ func (c *comparison) doubt(v *Verdict, winner string) string {
 		if winner == Current {
 			own, other = other, own
 		}
-		// The winner finds less than half as many, and three standard errors fewer.
+		// Doubt a winner that finds less than half as many examples of a rare label, and three standard errors fewer.
 		if winner != "" && 2*own < other && float64(other-own) > 3*math.Sqrt(float64(own+other)) {
 			return fmt.Sprintf("%s has the lower loss, but finds only %d of %d examples of %q, and the other model %d",
 				titles[winner], own, r.Examples, r.Label, other)

@@ -10,7 +10,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/files"
 )
 
-// load reads the file. A table also works without it.
+// load reads the recorded routes from t.File. A missing or damaged file is not fatal.
 func (t *Table) load() {
 	if t.File == "" || t.written != nil {
 		return
@@ -27,7 +27,7 @@ func (t *Table) load() {
 	t.Pairs.Set(t.known.Pairs)
 }
 
-// save hands the record to write if it has changed. It never waits, so that the routes stay current while the disk hangs.
+// save queues the routes for write if they have changed. It never blocks, so that routing stays current while the disk hangs.
 func (t *Table) save(unwritten chan []byte) {
 	text, _ := json.Marshal(t.known) // it has only strings and integers
 	if t.File == "" || bytes.Equal(text, t.written) {
@@ -36,7 +36,7 @@ func (t *Table) save(unwritten chan []byte) {
 	t.written = text
 
 	select {
-	case <-unwritten: // outdated
+	case <-unwritten: // drop the older record that is still queued
 	default:
 	}
 	unwritten <- text

@@ -11,8 +11,8 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
-// Pairs has the names whose calls do not simply go to the cluster with the name. The zero value has none. Its
-// methods may be called concurrently.
+// Pairs holds the model names whose calls do not simply go to the cluster of the same name. The zero value is empty. Its methods
+// may be called concurrently.
 type Pairs struct{ all atomic.Pointer[[]wanted.Pair] }
 
 // All returns the pairs. The caller must not change them.
@@ -40,7 +40,7 @@ func (p *Pairs) Find(typ string, name []byte) *wanted.Pair {
 	return nil
 }
 
-// Models returns what clients can call of some clusters: no challengers, and the others by their names.
+// Models returns the clusters that clients can call, under the names of their models. It leaves out challengers.
 func (p *Pairs) Models(clusters []activity.Cluster) (models []activity.Cluster) {
 	names := p.Names()
 	for _, c := range clusters {
@@ -51,13 +51,13 @@ func (p *Pairs) Models(clusters []activity.Cluster) (models []activity.Cluster) 
 	return models
 }
 
-// Read reads the pairs from the record of wanted models. They stay as they are if that is damaged, or has a later format.
+// Read updates the pairs from the record of wanted models. It keeps the old pairs if the record is damaged or of a later format.
 func (p *Pairs) Read(ctx context.Context, c coord.Coordinator) error {
 	_, err := p.read(ctx, c)
 	return err
 }
 
-// read is like Read, and returns the record, which is empty if the pairs have stayed.
+// read is like Read, but also returns the record, which is empty if it could not be parsed.
 func (p *Pairs) read(ctx context.Context, c coord.Coordinator) (wanted.Record, error) {
 	node, err := c.Get(ctx, wanted.Path)
 	if err != nil && !errors.Is(err, coord.ErrNoNode) {

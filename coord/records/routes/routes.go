@@ -34,13 +34,13 @@ type View interface {
 type Table struct {
 	View        View
 	Coordinator coord.Coordinator
-	File        string       // empty: nothing is recorded
+	File        string       // where the routes are recorded; empty for nowhere
 	Agent       string       // the address of this machine's agent, or empty
-	Obstacle    func() error // returns why the machine is to get no clients, whatever its routes; may be nil
+	Obstacle    func() error // returns why the machine must get no clients despite its routes; may be nil
 	Log         *slog.Logger
 
-	Models   catalog.Catalog // that clients call
-	Clusters catalog.Catalog // of these, and of challengers
+	Models   catalog.Catalog // the models that clients can call
+	Clusters catalog.Catalog // the clusters of those models and of challengers
 	Pairs    Pairs
 
 	surveyed atomic.Pointer[surveyed] // nil while the view has the routes of all models
@@ -68,7 +68,7 @@ type model struct {
 }
 
 const (
-	// period is the time between two updates without a change.
+	// period is the time between two refreshes of the table if nothing triggers one.
 	period = time.Second
 	// readLimit is how long the coordination service may take for each step of an update.
 	readLimit = 3 * time.Second
@@ -134,7 +134,7 @@ func (t *Table) Run(ctx context.Context, pool *rpc.Pool, updated func(changed []
 		follow(t.Coordinator.Watch(ctx, coord.ConfigTypePath(s.Type)))
 	}
 	var offline time.Time    // when there was last no session
-	var nextSurvey time.Time // before which the last one is used, however often the session changes
+	var nextSurvey time.Time // until then, the last survey is reused, however often the session changes
 	for listed := false; ctx.Err() == nil; {
 		session, before := t.Coordinator.Session(), t.known.Models
 		switch {
@@ -153,7 +153,7 @@ func (t *Table) Run(ctx context.Context, pool *rpc.Pool, updated func(changed []
 		case <-ctx.Done():
 		case <-wake:
 			listed = false
-		case <-wantedChanges: // which are frequent while servers move, and rarely concern a pair
+		case <-wantedChanges: // frequent while servers move, but rarely a change of the pairs
 			listed = listed && !t.awaiting && t.samePairs(ctx)
 		case <-time.After(period):
 		}
@@ -182,8 +182,8 @@ func changed(before, now []model) (all []activity.Cluster) {
 	return all
 }
 
-// read updates the record from the view, which follows each model from then on. With list, it lists
-// the models first. recent is for reconnect.
+// read updates t.known from the view, which watches each model from then on. If list is set, it lists the models first. recent is
+// passed to reconnect.
 func (t *Table) read(ctx context.Context, list, recent bool) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -243,8 +243,8 @@ func (t *Table) read(ctx context.Context, list, recent bool) error {
 	return nil
 }
 
-// unconfigured returns the wanted models that are not among the configured ones. A rollback to another configuration
-// deletes the present one first. Calls must then fail as for absent servers, or clients would give up on the model.
+// unconfigured returns the wanted models that are not in configured. A rollback to another configuration deletes the current one
+// first. Meanwhile, calls must fail as if the servers were down, or clients would give up on the model.
 func unconfigured(r wanted.Record, configured []activity.Cluster) (all []activity.Cluster) {
 	for _, name := range slices.Sorted(maps.Keys(r.Models)) {
 		m := r.Models[name]

@@ -12,7 +12,7 @@ type Status struct {
 	Copies
 }
 
-// Copies counts the updates for a challenger since the proxy has started.
+// Copies counts the updates that the proxy has copied to a challenger since it started.
 type Copies struct {
 	Copied  uint64 `json:"copied"`
 	Missed  uint64 `json:"missed"`

@@ -39,20 +39,20 @@ func (s *surveyed) add(m activity.Cluster, servers []coord.Identity) {
 	s.actives[coord.ActivesPath(m.Type, m.Name)], s.rings[coord.RingPath(m.Type, m.Name)] = servers, coord.NewRing(entries)
 }
 
-// finding is the result of asking at an address.
+// finding is the result of asking an address which model it serves.
 type finding struct {
 	serves activity.Cluster // zero unless a ready server answers
-	silent bool             // a server may run there, and other gateways may reach it
+	silent bool             // no answer, but a server may run there that other gateways can reach
 }
 
 // askLimit is how long a process may take to answer a survey.
 const askLimit = time.Second
 
-// askRate is how many servers a gateway asks in a second, on average.
+// askRate is how many servers a gateway asks per second, on average.
 const askRate = 20
 
-// surveyPause returns the time between two surveys of some models. An overloaded machine loses its sessions, and
-// would never regain them if all gateways then called hundreds of its servers every second.
+// surveyPause returns the time between two surveys of the models' servers. An overloaded machine loses its sessions, and would
+// never regain them if all gateways then called hundreds of its servers every second.
 func surveyPause(models []model) time.Duration {
 	servers := 0
 	for _, m := range models {
@@ -104,7 +104,7 @@ func (t *Table) survey(ctx context.Context, pool *rpc.Pool) {
 			}
 		})
 	}
-	askingAgents.Wait() // first, because they add calls
+	askingAgents.Wait() // before asking.Wait, because the agents' answers start further calls
 	asking.Wait()
 
 	routes, unready := decide(t.known.Models, found, t.Pairs.Names())
@@ -119,9 +119,9 @@ func (t *Table) survey(ctx context.Context, pool *rpc.Pool) {
 	t.Models.SetPartial(t.Pairs.Models(all))
 }
 
-// decide returns the servers of the known models and of those that were found, and why the gateway is
-// not ready. A silent server keeps its place, so that a call for all servers does not succeed without
-// it. A model whose servers are certainly down does not affect readiness: no gateway can serve it. Neither does a challenger.
+// decide returns the routes of the known and the newly found models, and why the gateway is not ready, or nil. A silent server
+// stays in its route, so that a broadcast does not succeed without it. Challengers do not affect readiness, nor do models whose
+// servers are certainly down: no gateway can serve those.
 func decide(known []model, found map[coord.Identity]finding, names wanted.Names) (routes []model, unready error) {
 	answering := map[activity.Cluster][]coord.Identity{}
 	for id, f := range found {

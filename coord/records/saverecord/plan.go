@@ -10,7 +10,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord/records/manifest"
 )
 
-// Holder is a registered server, and the file that it has for an id.
+// Holder is a registered server, with the model file that it has for the id of a save.
 type Holder struct {
 	manifest.Server
 	File File  // zero if there is an error
@@ -19,9 +19,9 @@ type Holder struct {
 
 func (h Holder) hasFile() bool { return h.File != File{} }
 
-// Load is a call of the method load.
+// Load describes a call of the method load.
 type Load struct {
-	Save     Save     // without parts if none is recorded
+	Save     Save     // the recorded save; it has no parts if there is none
 	Holders  []Holder // the first one has received the call
 	Manifest manifest.Manifest
 	Divided  bool // as in service.Service
@@ -32,17 +32,17 @@ type Load struct {
 type Plan struct {
 	Holders []Holder
 
-	time     int64 // of the save
+	time     int64 // when the save was made, in Unix seconds
 	load     Load
 	recorded bool            // whether the files are those of load.Save
-	parts    map[string]Part // that the holders have, by their ids
+	parts    map[string]Part // the part that each holder has, by the holder's id
 }
 
 // tolerance is the number of seconds within which servers write the files of one save.
 const tolerance = 10
 
-// Near reports whether two files were written so close in time that they probably belong to one save. That only matters
-// for files that no record has.
+// Near reports whether two files with the Unix times a and b were written so close together that they probably belong to the same
+// save. It only matters for files that are not in the record of saves.
 func Near(a, b int64) bool { return max(a-b, b-a) <= tolerance }
 
 // Plan chooses the files of the latest save.
@@ -63,9 +63,9 @@ func (l Load) Plan() Plan {
 	return l.planAround(l.Holders)
 }
 
-// prefers reports whether the files of some holders, which have replaced recorded ones, count instead of the recorded save.
-// An older file may just be from a restored disk. It only counts on the server that a client has called, or if so many
-// were replaced that the recorded save is gone.
+// prefers reports whether to load the files in changed, which have replaced recorded files, instead of the recorded save. A file
+// older than that save may just be from a restored disk. It is only used if a client has called its server directly, or if so
+// many files were replaced that the recorded save is incomplete.
 func (l Load) prefers(changed []Holder, recorded Plan) bool {
 	if len(changed) == 0 {
 		return false
@@ -116,7 +116,8 @@ func (l Load) recordedPlan() Plan {
 	assign(func(h Holder, p Part) bool { return h.ID == p.Server && plan.isOwnPart(h, p) })
 	assign(func(h Holder, p Part) bool { return h.File.sameContent(p.File) }) // files move with their folders
 
-	// A file of the whole model has what the others had shared before its last MIX, and their later updates do not fit it.
+	// Skip files that are based on an older or different MIX result: in an unpartitioned model, their updates do not fit the
+	// base.
 	base := basePart(slices.Collect(maps.Values(plan.parts)))
 	for _, h := range l.Holders {
 		p, found := plan.parts[h.ID]
@@ -129,8 +130,8 @@ func (l Load) recordedPlan() Plan {
 	return plan
 }
 
-// basePart returns the one of parts whose result of MIX a load continues with: the latest, and of several latest ones that which
-// most servers share. Later rounds of MIX only exchange differences, so servers that load different results would never agree.
+// basePart returns the part whose MIX result a load continues with: the latest, with ties going to the result that most servers
+// share. Later rounds of MIX only exchange differences, so servers that load different results would never agree.
 func basePart(parts []Part) Part {
 	if len(parts) == 0 {
 		return Part{}
@@ -155,8 +156,8 @@ func (p Plan) isOwnPart(h Holder, part Part) bool {
 	return h.File.sameContent(part.File)
 }
 
-// planAround chooses the files of whole models by their times. It begins with one of some holders: that which a client has
-// called, or else the newest.
+// planAround plans the load of an unpartitioned model from the files whose times are near that of one candidate: the server that
+// a client has called directly, or else the one with the newest file.
 func (l Load) planAround(candidates []Holder) Plan {
 	first := slices.MaxFunc(candidates, func(a, b Holder) int { return cmp.Compare(a.File.Time, b.File.Time) })
 	if called := l.Holders[0]; !l.Relayed && called.hasFile() && candidates[0].ID == called.ID {
@@ -177,10 +178,10 @@ func (l Load) planAround(candidates []Holder) Plan {
 	return plan
 }
 
-// planForAll takes the file of every server of a divided model, because nothing says which rows they have.
+// planForAll takes the file of every server of a partitioned model, because no record says which rows each file has.
 //
-// One changed file may be a part that a user has repaired. Several are probably from a save that could not be recorded, so
-// files that are much older than all of these are left out.
+// One changed file may be a part that a user has repaired. Several are probably from a save that could not be recorded, so files
+// that are much older than all changed files are left out.
 func (l Load) planForAll(changed []Holder) Plan {
 	plan := Plan{load: l}
 	for _, h := range l.Holders {
@@ -216,15 +217,15 @@ func (e *MissingError) Error() string {
 
 func (e *MissingError) Unwrap() error { return e.Cause }
 
-// The causes of a MissingError besides those of holders.
+// The causes of a MissingError, besides Holder.Err.
 var (
 	ErrAway      = errors.New("it is away")
 	errOtherSave = errors.New("it has no file of the latest save with this id")
 	errNoOwner   = errors.New("it would own keys that are in the files of others")
 )
 
-// Check returns a *MissingError unless the files of the plan make the whole save. failed returns why one of its holders,
-// given by its id, cannot load its file, or nil.
+// Check returns a *MissingError unless the plan's files make up the whole save. The function failed returns why the holder with
+// an id cannot load its file, or nil.
 func (p Plan) Check(failed func(id string) error) error {
 	l := p.load
 	usable := slices.DeleteFunc(slices.Clone(p.Holders), func(h Holder) bool { return failed(h.ID) != nil })
@@ -232,7 +233,7 @@ func (p Plan) Check(failed func(id string) error) error {
 		return nil
 	}
 
-	// Keys with one copy never move, so each server must load its own.
+	// Keys with a single copy never move, so every member must already be an owner.
 	for _, id := range slices.Sorted(maps.Keys(l.Manifest.Roster)) {
 		if l.Manifest.Ring.Copies == 1 && !l.Manifest.Owner(id) {
 			return &MissingError{Address: l.Manifest.Roster[id].Address, Cause: errNoOwner}
@@ -249,8 +250,8 @@ func (p Plan) Check(failed func(id string) error) error {
 	return nil
 }
 
-// ownsOtherKeys reports whether a holder's place on a ring with one copy differs from that of the server which has written
-// its file. A clear gives keys to a server that had none during the save, for example.
+// ownsOtherKeys reports whether keys have a single copy, and h has another ring position than the server that wrote its file. For
+// example, a clear gives keys to a server that had none during the save.
 func (p Plan) ownsOtherKeys(h Holder) bool {
 	then, now := p.load.Save.Ring, p.load.Manifest.Ring
 	known := p.recorded && then.Copies == 1 && now.Copies == 1
@@ -258,7 +259,7 @@ func (p Plan) ownsOtherKeys(h Holder) bool {
 	return known && !ownsAll && then.Layout().Tokens[p.parts[h.ID].Server] != now.Layout().Tokens[h.ID]
 }
 
-// lacking returns the ids of the servers whose files are needed besides those of some holders.
+// lacking returns the ids of the servers whose files are needed in addition to those of the usable holders.
 func (p Plan) lacking(usable []Holder) (ids []string) {
 	l := p.load
 	if p.recorded {
@@ -285,7 +286,7 @@ func (p Plan) lacking(usable []Holder) (ids []string) {
 	})
 }
 
-// explain returns the error for the first of some missing servers that has written a part, or else for the first of all.
+// explain returns the error for the first server in missing that has written a part, or else for the first server in missing.
 func (p Plan) explain(missing []string, failed func(id string) error) error {
 	l := p.load
 	hasPart := func(id string) bool {

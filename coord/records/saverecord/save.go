@@ -1,8 +1,8 @@
-// Package saverecord records which model files belong to the latest save with an id, so that the method load restores that
-// save and no other. A server that was away during a save still has its file of an earlier one.
+// Package saverecord records which model files belong to the latest save with an id, so that the method load restores that save
+// and no other. A server that was offline during a save still has its file of an earlier save.
 //
-// The record is in the coordination service, because model files keep the original's format, and because only the servers
-// that are away may have a later file. Except for Store, the package consists of pure functions.
+// The record is in the coordination service, because model files keep the original's format, and because the latest files may all
+// be on offline servers. Except for Store, the package consists of pure functions.
 package saverecord
 
 import (
@@ -31,24 +31,24 @@ type Part struct {
 	Server string `json:"server"` // its id in the roster
 	// File is zero if the server ran a release before 1.8.0, which recorded no saves. Any file of that server then counts.
 	File   File   `json:"file,omitzero"`
-	Mixes  uint64 `json:"mixes,omitempty"`  // of the server's model in its epoch
+	Mixes  uint64 `json:"mixes,omitempty"`  // the number of MIX rounds of the server's model in its epoch
 	Layout uint64 `json:"layout,omitempty"` // the ring's version at which the server's layout began
 	// Model is the changes.ModelVersion.Name of the server's model, or 0 if that is not known. Servers that could not reach each
 	// other can have the same number of Mixes, but different models.
 	Model uint64 `json:"model,omitempty"`
 	// Numbered is set if the server was called as part of a save of all servers.
 	Numbered bool `json:"numbered,omitempty"`
-	// Missed is set if the server was away when another one added a later part.
+	// Missed is set if the server was offline when another server added a later part.
 	Missed bool `json:"missed,omitempty"`
 }
 
 // Save is the latest save with an id. Its methods do not change their receiver.
 type Save struct {
 	ID     string `json:"id"`
-	Number uint64 `json:"number,omitempty"` // the highest of any Call
+	Number uint64 `json:"number,omitempty"` // the highest Call.Number so far
 	Epoch  uint64 `json:"epoch,omitempty"`
 	Parts  []Part `json:"parts"`
-	// Superseded has the files of earlier saves with the id that no later one has overwritten, the oldest first.
+	// Superseded has the files of earlier saves with this id that no later save has overwritten, oldest first.
 	Superseded []File `json:"superseded,omitempty"`
 
 	// Roster and Ring are those of the manifest when the last part was written.
@@ -63,7 +63,7 @@ type Call struct {
 	// Number is equal for the calls by which a proxy or jubactl saves all servers, and grows from one such save to
 	// the next. It is 0 if a client has called this server directly.
 	Number       uint64
-	Epoch, Mixes uint64 // of the model
+	Epoch, Mixes uint64 // as in the server's changes.ModelVersion
 	Model        uint64 // as in Part
 
 	Manifest manifest.Manifest
@@ -71,7 +71,7 @@ type Call struct {
 	Divided  bool             // as in service.Service
 }
 
-// Add returns the save after a call.
+// Add returns s updated with the file that the call c has written.
 func (s Save) Add(c Call) Save {
 	own := func(p Part) bool { return p.Server == c.Server || p.File.Name == c.File.Name }
 	hasPart := slices.ContainsFunc(s.Parts, own)
@@ -92,7 +92,8 @@ func (s Save) Add(c Call) Save {
 	return s.superseding(earlier)
 }
 
-// merge returns the later of two saves that different clusters have made with one id. It supersedes the files of the other.
+// merge returns the later of two saves that different clusters have made with the same id, and marks the files of the earlier
+// save as superseded.
 func (s Save) merge(other Save, now time.Time) Save {
 	if s.precedes(other, now) {
 		s, other = other, s
@@ -103,8 +104,8 @@ func (s Save) merge(other Save, now time.Time) Save {
 	return s.superseding(earlier)
 }
 
-// precedes reports whether s is earlier than a save of another cluster. If a cluster has inherited a save and then saved again,
-// that is recorded. Otherwise only the times can order them, because direct calls have no numbers.
+// precedes reports whether s is earlier than other, a save of another cluster. If one save supersedes the other's files, that
+// decides. Otherwise their times do, because direct calls have no numbers.
 func (s Save) precedes(other Save, now time.Time) bool {
 	superseded := slices.ContainsFunc(s.files(), other.Supersedes)
 	supersedes := slices.ContainsFunc(other.files(), s.Supersedes)
@@ -123,7 +124,7 @@ func (s Save) rank(now time.Time) int64 {
 	return highest
 }
 
-// rank orders files by their times. Those in the future come first, because they were saved before the clock was corrected.
+// rank orders files by time. Files dated in the future come first, because they were saved before the clock was corrected.
 func (f File) rank(now time.Time) int64 {
 	if clock.InFuture(time.Unix(f.Time, 0), now) {
 		return math.MinInt64 + f.Time
@@ -131,7 +132,7 @@ func (f File) rank(now time.Time) int64 {
 	return f.Time
 }
 
-// time returns that of the save's newest file.
+// time returns the Unix time of the save's newest file.
 func (s Save) time() (newest int64) {
 	for _, p := range s.Parts {
 		newest = max(newest, p.File.Time)
@@ -139,7 +140,7 @@ func (s Save) time() (newest int64) {
 	return newest
 }
 
-// files returns those of the parts, as far as they are recorded.
+// files returns the recorded files of the save's parts.
 func (s Save) files() (all []File) {
 	for _, p := range s.Parts {
 		if p.File != (File{}) {
@@ -152,8 +153,8 @@ func (s Save) files() (all []File) {
 // maxSuperseded limits Save.Superseded, which would otherwise grow with each address that a server has ever had.
 const maxSuperseded = 32
 
-// superseding returns the save with further files of earlier ones. Of several files with one name, the last has overwritten
-// the others.
+// superseding returns s with the files in earlier added to Superseded. Of several files with one name, it keeps only the last,
+// which has overwritten the others.
 func (s Save) superseding(earlier []File) Save {
 	var kept []File
 	for _, f := range slices.Concat(s.Superseded, earlier) {
@@ -191,14 +192,14 @@ func (s Save) remaining(c Call, hasPart bool) []Part {
 		return parts
 	}
 
-	// Each file has the whole model. So an older one is only kept in case it is from the same run of the script.
+	// Each file has the whole model. So keep an older file only if it may be from the same pass of a script over the servers.
 	return slices.DeleteFunc(parts, func(p Part) bool { return p.Mixes < c.Mixes && (hasPart || p.Numbered || p.Missed) })
 }
 
 // loadable returns the parts that a load may use.
 //
-// The part of a server that was away is probably from an earlier run of a script. But a script may also stop each server
-// after saving it, and then the others lack its data.
+// The part of a server that was offline is probably from an earlier run of a script. But a script may also stop each server after
+// saving it, and then the other parts lack its data.
 func (s Save) loadable(divided bool) []Part {
 	present := slices.DeleteFunc(slices.Clone(s.Parts), func(p Part) bool { return p.Missed })
 	if divided && len(s.lacking(present)) == 0 {
@@ -207,8 +208,8 @@ func (s Save) loadable(divided bool) []Part {
 	return s.Parts
 }
 
-// lacking returns the sorted ids of the servers without a part among some, unless those parts have all data of a model
-// that is divided.
+// lacking returns the sorted ids of the members that have no part in parts. It returns nil if parts have all data of a
+// partitioned model anyway.
 func (s Save) lacking(parts []Part) []string {
 	missing := slices.DeleteFunc(slices.Sorted(maps.Keys(s.Roster)), func(id string) bool {
 		return slices.ContainsFunc(parts, func(p Part) bool { return p.Server == id })

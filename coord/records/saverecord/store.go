@@ -17,7 +17,7 @@ type record struct {
 	Saves []Save `json:"saves"`
 }
 
-// Limits of a record. The files of a forgotten save load like those of a release that has recorded none.
+// Limits of a record. The files of a save that was dropped from the record load like files that were never recorded.
 const (
 	maxSaves = 200
 	maxBytes = 256 << 10
@@ -36,8 +36,8 @@ func (r record) without(id string) []Save {
 	return slices.DeleteFunc(slices.Clone(r.Saves), func(s Save) bool { return s.ID == id })
 }
 
-// with returns the text of the record with another save, and without those that no longer fit. It first forgets the
-// saves in which all servers have taken part, because they leave no outdated files.
+// with returns the encoded record with latest added, and without the saves that no longer fit. It first drops the saves in which
+// all servers took part, because those leave no outdated files.
 func (r record) with(latest Save) []byte {
 	earlier := r.without(latest.ID)
 	for {
@@ -55,7 +55,7 @@ func (s Save) hasAllServers() bool {
 	return len(s.Parts) >= len(s.Roster) && !missed && len(s.Superseded) == 0
 }
 
-// Store reads and changes the record of the cluster that has a manifest.
+// Store reads and changes the record of saves of one cluster.
 type Store manifest.Store
 
 // Node is the name of the record's node in the directory of its cluster.
@@ -66,7 +66,7 @@ func (s Store) path() string { return coord.ClusterPath(s.Type, s.Name) + "/" + 
 // absent is the version of a record without a node.
 const absent = -1
 
-// read returns the record, and the version of its node. A damaged one is empty, so that the next save replaces it.
+// read returns the record and the version of its node. A damaged record counts as empty, so that the next save replaces it.
 func (s Store) read(ctx context.Context) (r record, version int64, err error) {
 	node, err := s.Coordinator.Get(ctx, s.path())
 	if errors.Is(err, coord.ErrNoNode) {

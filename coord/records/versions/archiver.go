@@ -12,16 +12,16 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
-// Model is a model of which versions are kept.
+// Model is a model whose versions are archived.
 type Model interface {
-	// Reports returns those of all its servers, which are at least one.
+	// Reports returns the reports of all the model's servers. There is at least one.
 	Reports(ctx context.Context) ([]Report, error)
-	// Save writes it to a file. It calls room with the size before it uses that much of the disk. It returns the
-	// examples that a server has counted since all have shared their updates, or nil.
+	// Save writes the model to path. It calls room with the file's size before it uses that space. It returns the model's count
+	// of examples after all servers have shared their updates, or nil.
 	Save(ctx context.Context, path string, room func(size int64) error) (examples *uint64, err error)
-	// Base returns the examples with which the epoch of its reports has begun, as far as that is known.
+	// Base returns the number of examples with which an epoch began, or 0 if that is unknown.
 	Base(known []Entry, epoch uint64) uint64
-	// Number returns a number above some other one that no version has had.
+	// Number returns an unused version number that is greater than above.
 	Number(ctx context.Context, above uint64) (uint64, error)
 }
 
@@ -30,30 +30,30 @@ type Archiver struct {
 	Store Store
 	ID    string
 
-	turn wait.Mutex // held from Begin to its end
+	turn wait.Mutex // held from Begin until its end function is called
 
 	mu        sync.Mutex
-	interrupt context.CancelFunc // of the last scheduled turn
-	commands  int                // that have or await the turn
+	interrupt context.CancelFunc // cancels the latest scheduled archiving
+	commands  int                // the number of commands that hold or wait for turn
 	next      time.Time          // see Due
-	origin    Replacement        // at the last call of Due
-	failure   error              // of the last attempt to keep a scheduled version
-	failures  int                // in a row
+	origin    Replacement        // the argument of the last call of Due
+	failure   error              // the error of the last attempt to keep a scheduled version
+	failures  int                // the number of consecutive failures
 }
 
 // Tick is the shortest time between two calls of Due.
 const Tick = 250 * time.Millisecond
 
-// probePeriod is the longest time between two looks at a model whose next version is due.
+// probePeriod is the longest time between two checks for changes of a model whose next version is due.
 const probePeriod = time.Minute
 
-// Due reports whether it is time to look for a change. The first look is a while after the first call, or at once
-// after the replacement with which the model has begun.
+// Due reports whether it is time to check the model for changes. The first check is one pause after the first call. If the model
+// has been replaced (origin) and has no version yet, the check is due at once.
 func (a *Archiver) Due(p Policy, origin Replacement, now time.Time) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	pause := min(p.Every, probePeriod)
-	if a.next.IsZero() || a.next.Sub(now) > pause { // the policy has changed, or the clock
+	if a.next.IsZero() || a.next.Sub(now) > pause { // first call, or the policy or the clock has changed
 		a.next = now.Add(pause)
 	}
 	early := now.Before(a.next)
@@ -67,7 +67,7 @@ func (a *Archiver) Due(p Policy, origin Replacement, now time.Time) bool {
 		return true
 	}
 	all = slices.DeleteFunc(all, func(e Entry) bool { return e.Cause != Scheduled }) // commands do not postpone the schedule
-	// A version has the time of its end, which would otherwise delay each next one by a whole pause.
+	// Allow half a pause of slack: a version is dated when it is complete, which would delay each next one by a whole pause.
 	return !early && (len(all) == 0 || now.Sub(all[len(all)-1].Time).Abs() >= p.Every-pause/2)
 }
 
@@ -81,10 +81,10 @@ func (a *Archiver) Next(origin Replacement) time.Time {
 	return a.next
 }
 
-// lasting is the number of failures in a row that are not those of a server that restarts.
+// lasting is the number of consecutive failures from which on Listing reports them. A server's restart causes fewer.
 const lasting = 3
 
-// Listing returns the versions, and what keeps the machine from following the policy.
+// Listing returns the stored versions, the disk's usage, and any lasting failure to keep scheduled versions.
 func (a *Archiver) Listing() Listing {
 	l := Listing{Entries: a.Store.List(a.ID)}
 	l.Disk, l.Stored = a.Store.usage()
@@ -110,8 +110,8 @@ func (a *Archiver) note(err error) {
 // ErrInterrupted is the error of a scheduled version that has given way to a command.
 var ErrInterrupted = errors.New("a command keeps a version instead")
 
-// Begin waits for the turn to call Keep. Calls of clients may be waiting for a command, so that interrupts a
-// scheduled turn, by canceling its context.
+// Begin acquires the lock that Keep needs, and end releases it. A command cancels the context of a scheduled archiving, because
+// clients' calls may be waiting for the command.
 func (a *Archiver) Begin(ctx context.Context, cause string) (_ context.Context, end func(), err error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	a.mu.Lock()
@@ -142,8 +142,8 @@ func (a *Archiver) Begin(ctx context.Context, cause string) (_ context.Context, 
 	return ctx, func() { a.turn.Unlock(); leave() }, nil
 }
 
-// Unchanged reports whether a scheduled call of Keep would certainly add no version. latest is the highest number that a
-// version has had on any machine. The caller need not have the turn.
+// Unchanged reports whether a scheduled call of Keep would certainly add no version. latest is the highest number that a version
+// has had on any machine. The caller need not have called Begin.
 func (a *Archiver) Unchanged(ctx context.Context, m Model, latest uint64) bool {
 	reports, err := m.Reports(ctx)
 	known := a.Store.List(a.ID)
@@ -165,8 +165,8 @@ func lastOwn(known []Entry) *Entry {
 	return nil
 }
 
-// Keep adds a version unless the model is as in the last one. It returns the version that has the model, which is
-// zero for one that has never learned anything, and whether it is new. The caller has the turn.
+// Keep adds a version unless the model is unchanged since the last one. It returns the version that has the model, which is zero
+// if the model has never learned anything, and whether that version is new. The caller must have called Begin.
 func (a *Archiver) Keep(ctx context.Context, m Model, r Request) (e Entry, added bool, err error) {
 	cause := r.Cause
 	defer func() {
@@ -176,7 +176,7 @@ func (a *Archiver) Keep(ctx context.Context, m Model, r Request) (e Entry, added
 			a.note(err)
 		}
 	}()
-	reports, err := m.Reports(ctx) // first, so that they count no change that the file lacks
+	reports, err := m.Reports(ctx) // before saving, so that they count no change that the file lacks
 	if err != nil {
 		return e, false, err
 	}
@@ -189,7 +189,7 @@ func (a *Archiver) Keep(ctx context.Context, m Model, r Request) (e Entry, added
 		return e, false, nil
 	}
 	var spared uint64
-	if r.Previous { // it may be the junk from which the user is recovering
+	if r.Previous { // the replaced model may be junk, so it must not displace the version being restored
 		spared = cmp.Or(r.Number, e.Number)
 		if target, _ := Find(known, r.Number); target.Imported() {
 			spared = min(spared, cmp.Or(e.Number, spared))

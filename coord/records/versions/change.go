@@ -6,11 +6,11 @@ import "time"
 
 // Report is what a server says about its model.
 type Report struct {
-	Incarnation string `json:"run"` // random, and another one after each start
+	Incarnation string `json:"run"` // random, and new after each start of the server
 	Tally       Tally  `json:"tally"`
 	Epoch       uint64 `json:"epoch"`
 	Config      string `json:"config"`
-	// Fresh is set if the server has begun this run with an empty model and an empty state directory.
+	// Fresh is set if this incarnation started with an empty model and an empty state directory.
 	Fresh bool `json:"fresh,omitempty"`
 	// Examples is nil unless the model counts them.
 	Examples *uint64            `json:"examples,omitempty"`
@@ -19,7 +19,7 @@ type Report struct {
 	Ended time.Time `json:"ended,omitzero"`
 }
 
-// Tally counts what a server has executed in a run.
+// Tally counts what one incarnation of a server has executed.
 type Tally struct {
 	Changes uint64 `json:"changes"` // calls that may have changed the model
 	// The examples of calls that go to one server, to the two owners of a key, and to all servers.
@@ -32,7 +32,7 @@ func (t Tally) plus(o Tally) Tally {
 	return Tally{t.Changes + o.Changes, t.Single + o.Single, t.Owned + o.Owned, t.Shared + o.Shared}
 }
 
-// examples returns how many different ones the sum of some servers' tallies has.
+// examples returns the number of distinct examples in t, which is the sum of the tallies of the given number of servers.
 func (t Tally) examples(servers uint64) uint64 {
 	return t.Single + t.Owned/min(servers, 2) + t.Shared/servers
 }
@@ -79,7 +79,7 @@ func (s State) changed(last *Entry, certain bool) bool {
 	case s.Examples != nil && !certain:
 		return *s.Examples != last.Examples
 	}
-	for run := range before.Incarnations { // a run that has ended may have learned more
+	for run := range before.Incarnations { // an incarnation that has ended may have learned more
 		if _, continues := s.Incarnations[run]; !continues {
 			return true
 		}
@@ -87,8 +87,8 @@ func (s State) changed(last *Entry, certain bool) bool {
 	return false
 }
 
-// examples returns the model's own count, or adds the tallies since the last version to that version's. base is
-// the count with which the present epoch has begun.
+// examples returns the model's own count of examples. Without one, it adds the tallies since the last version to that version's
+// count, or to base if a new epoch has begun.
 func (s State) examples(last *Entry, base uint64) uint64 {
 	if s.Examples != nil {
 		return *s.Examples
@@ -109,8 +109,8 @@ func (s State) examples(last *Entry, base uint64) uint64 {
 
 // quality returns the means of the servers' metrics, or nil. last is the model's last version, or nil.
 //
-// An idle server keeps metrics of examples that may be days old. So each server counts by its examples since that version.
-// If no server with metrics has any, it counts by those of its whole run, and otherwise all count equally.
+// An idle server keeps metrics of examples that may be days old. So each server is weighted by its examples since last. If no
+// server with metrics has any, the weights are the examples of the whole incarnations, and failing that, equal.
 func quality(reports []Report, last *Entry) map[string]float64 {
 	var before State
 	if last != nil {

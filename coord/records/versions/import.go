@@ -9,14 +9,14 @@ import (
 	"github.com/jubatus/jubatus-go/internal/files"
 )
 
-// ModelFile describes a file that is to become a version. Nothing changes it in place, so the version can be a link.
+// ModelFile describes a file that is to become a version. It is never changed in place, so the version can be a hard link.
 type ModelFile struct {
 	Path     string
 	Config   string
 	Examples uint64 // 0 if the model does not count them
 }
 
-// Import adds a file to the versions of a model, before a rollback or a start uses it. The caller has the turn.
+// Import adds a file to the versions of a model, before a rollback or a start uses it. The caller must have called Begin.
 func (a *Archiver) Import(ctx context.Context, m Model, f ModelFile) (Version, error) {
 	info, err := os.Stat(f.Path)
 	if err != nil {
@@ -42,7 +42,7 @@ func (a *Archiver) Import(ctx context.Context, m Model, f ModelFile) (Version, e
 	return v, nil
 }
 
-// lastNumber returns that of the last of some entries, or 0.
+// lastNumber returns the number of the last entry, or 0 if there is none.
 func lastNumber(entries []Entry) uint64 {
 	if len(entries) == 0 {
 		return 0

@@ -52,22 +52,22 @@ func (l Lineage) Latest() Replacement {
 	return l[len(l)-1]
 }
 
-// Misdated reports whether the lineage ends with a promotion whose time is in the future. No version would belong to the promoted
-// model until then. If even the first of the ascending entries is in the future, the wrong clock is probably that of now.
+// Misdated reports whether the lineage ends with a promotion that is dated in the future. No version would belong to the promoted
+// model until then. It is false if even the oldest entry is in the future, because then now is probably wrong.
 func (l Lineage) Misdated(entries []Entry, now time.Time) bool {
 	r := l.Latest()
 	clockIsBehind := len(entries) > 0 && clock.InFuture(entries[0].Time, now)
 	return r.Cause == Promote && clock.InFuture(r.Time, now) && !clockIsBehind
 }
 
-// Redated returns the lineage with t as the time of its latest replacement. It must not be empty.
+// Redated returns the lineage with t as the time of its latest replacement. The lineage must not be empty.
 func (l Lineage) Redated(t time.Time) Lineage {
 	l = slices.Clone(l)
 	l[len(l)-1].Time = t
 	return l
 }
 
-// precedes reports whether a version has the model that a replacement has brought, or a later state of that.
+// precedes reports whether e is a version of the model that r brought, in that state or a later one.
 func precedes(r Replacement, e Entry) bool {
 	if e.Imported() {
 		return false
@@ -90,7 +90,7 @@ func lacksVersion(r Replacement, entries []Entry) bool {
 
 // At returns the latest version from which the model at a time has descended. The entries must be in ascending order.
 func (l Lineage) At(entries []Entry, t time.Time) (Entry, error) {
-	// Find the replacement with which the model of that time began. A version proves one whose own time is wrong.
+	// Find the replacement that began the model of time t. A version of that model before t overrides a wrong replacement time.
 	until := keptUntil(entries, t)
 	var origin Replacement
 	for _, r := range l {
@@ -100,7 +100,7 @@ func (l Lineage) At(entries []Entry, t time.Time) (Entry, error) {
 		}
 	}
 
-	// Its latest version is the answer. Until it has one, the target of its rollback stands for it.
+	// Return that model's latest version. If it has none yet, return the target of the rollback that brought it.
 	for _, e := range slices.Backward(until) {
 		if precedes(origin, e) {
 			return e, nil
@@ -125,8 +125,8 @@ func (l Lineage) At(entries []Entry, t time.Time) (Entry, error) {
 		when, origin.Cause, origin.Time.Local().Format(time.DateTime), until[len(until)-1].Number)
 }
 
-// keptUntil returns the first of some ascending entries, up to the time t. If wrong clocks have put their times out of order,
-// it ends where the fewest times contradict that.
+// keptUntil returns the prefix of the ascending entries that was kept up to time t. If wrong clocks have put their times out of
+// order, it cuts where the fewest times are on the wrong side.
 func keptUntil(entries []Entry, t time.Time) []Entry {
 	var end, balance, best int
 	for i, e := range entries {
@@ -152,7 +152,7 @@ var ErrNone = errors.New("there is no version yet")
 //     command. The version that only records what such a command has brought does not count.
 //   - After a rollback, it is the rollback's target until there is a newer version. So "last" never undoes a rollback.
 func (l Lineage) Last(entries []Entry) (Entry, error) {
-	rollback := -1 // the index of the latest one
+	rollback := -1 // the index of the latest rollback in l
 	for i, r := range l {
 		if r.Cause == Rollback {
 			rollback = i
@@ -168,7 +168,7 @@ func (l Lineage) Last(entries []Entry) (Entry, error) {
 		later := l[rollback+1:]
 		inLaterEpoch := len(later) > 0 && e.State.Epoch > l[rollback].Epoch
 		ofLaterModel := slices.ContainsFunc(later, func(r Replacement) bool { return precedes(r, e) })
-		keptByRollback := e.Cause == Rollback // it has the discarded model
+		keptByRollback := e.Cause == Rollback // such a version has the model that the rollback discarded
 		return !keptByRollback && (inLaterEpoch || ofLaterModel)
 	}
 	for _, e := range slices.Backward(entries) {
@@ -198,8 +198,8 @@ func (l Lineage) prioritized(entries []Entry) []Entry {
 	return append(slices.DeleteFunc(slices.Clone(entries), func(e Entry) bool { return e.Number == ancestor.Number }), ancestor)
 }
 
-// ancestors returns the numbers of the versions from which the present model descends. These are the versions since the latest
-// replacement and, if that was a rollback, its target with the ancestors of that.
+// ancestors returns the numbers of the versions from which the current model descends: the versions since the latest replacement
+// and, if that was a rollback, its target and the target's ancestors.
 func (l Lineage) ancestors(entries []Entry) map[uint64]bool {
 	found := map[uint64]bool{}
 	for {
@@ -228,7 +228,7 @@ func (l Lineage) ancestors(entries []Entry) map[uint64]bool {
 	}
 }
 
-// Public returns what users see of ascending entries. It marks those as discarded that are no ancestors of the present model.
+// Public converts ascending entries to what users see. It marks as discarded those that the current model does not descend from.
 func (l Lineage) Public(entries []Entry) []Version {
 	ancestors := l.ancestors(entries)
 	all := make([]Version, len(entries))

@@ -18,13 +18,13 @@ import (
 // The methods for versions. Each has a Request as JSON in a raw for its argument, and all but MethodRead return
 // JSON in a raw.
 const (
-	MethodReport = "report_model"  // of servers in a cluster; returns a Report
-	MethodList   = "list_versions" // of agents and standalone servers, like the next two; returns a Listing
-	MethodRead   = "read_version"  // returns a part of its file, which is empty at the end
+	MethodReport = "report_model"  // for servers in a cluster; returns a Report
+	MethodList   = "list_versions" // for agents and standalone servers, like the next two; returns a Listing
+	MethodRead   = "read_version"  // returns a part of a version's file, which is empty at the end
 	MethodKeep   = "keep_version"  // returns the Version that has the present model
 
-	// These are of standalone servers.
-	MethodRollback = "restore_version" // returns an Undo. With an ID, it loads that upload, which stands for any version Number
+	// Only standalone servers have the following methods.
+	MethodRollback = "restore_version" // returns an Undo. With an ID, it loads that upload in place of the version Number
 	MethodCopy     = "copy_model"      // returns a Copy, whose ID is for MethodRead
 )
 
@@ -34,15 +34,15 @@ const MethodUpload = "upload_model"
 
 // Request has the arguments of all methods.
 type Request struct {
-	ID     string `json:"id,omitempty"` // of the history. For a standalone server, of a copy or an upload
+	ID     string `json:"id,omitempty"` // the id of the history or, for a standalone server, of a copy or an upload
 	Number uint64 `json:"number,omitempty"`
 	Offset int64  `json:"offset,omitempty"`
 	Cause  string `json:"cause,omitempty"`
-	// Examples is the number from which the model in an upload has learned.
+	// Examples is the number of examples that the uploaded model has learned.
 	Examples uint64 `json:"examples,omitempty"`
 
-	Hold  string  `json:"hold,omitempty"`  // that the model's manifest has
-	Epoch *uint64 `json:"epoch,omitempty"` // no version is needed once the model has left it
+	Hold  string  `json:"hold,omitempty"`  // the Hold in the model's manifest
+	Epoch *uint64 `json:"epoch,omitempty"` // no version is needed if the model is past this epoch
 	// Previous asks for the model that has ended with Epoch. Number is then the version that has replaced it, or 0.
 	Previous bool `json:"previous,omitempty"`
 }
@@ -50,22 +50,22 @@ type Request struct {
 // Listing is the result of MethodList.
 type Listing struct {
 	Entries []Entry `json:"entries"`
-	Policy  Policy  `json:"policy,omitzero"` // only of standalone servers
+	Policy  Policy  `json:"policy,omitzero"` // only set by standalone servers
 	// Spreading is set while the last entry is being copied to other machines.
 	Spreading bool `json:"spreading,omitempty"`
 
-	Lineage Lineage `json:"lineage,omitempty"` // only of standalone servers
+	Lineage Lineage `json:"lineage,omitempty"` // only set by standalone servers
 	Disk    Disk    `json:"disk,omitzero"`
-	Stored  int64   `json:"stored,omitempty"`  // bytes of all versions on that
+	Stored  int64   `json:"stored,omitempty"`  // the size of all versions on Disk
 	Failure string  `json:"failure,omitempty"` // why scheduled versions are not kept
 }
 
-// Shortfall returns why the machine does not keep the versions that a policy demands, or "". size is that of a version.
+// Shortfall returns why the machine cannot keep the versions that a policy demands, or "". size is the size of one version.
 func (l Listing) Shortfall(size int64) string {
 	switch {
 	case l.Failure != "":
 		return "no version is kept: " + l.Failure
-	case l.Disk.Free < size+min(l.Disk.Total/20, 1<<30) && l.Disk.Total > 0: // which checkpoints leave free
+	case l.Disk.Free < size+min(l.Disk.Total/20, 1<<30) && l.Disk.Total > 0: // checkpoints leave this much free
 		return "the disk is too full for another version"
 	case l.Disk.Total > 0 && l.Stored+size > l.Disk.room(l.Stored, size):
 		return "the disk has no room for another version, so the oldest are deleted early: " + errNoRoom.Error()
@@ -73,8 +73,8 @@ func (l Listing) Shortfall(size int64) string {
 	return ""
 }
 
-// Undo is the version that has a replaced model. That is zero if the model had learned nothing, or if it is Lacking
-// for a reason.
+// Undo is the version that holds a replaced model. Version is zero if the model had learned nothing, or if no version could be
+// kept; Lacking then says why.
 type Undo struct {
 	Version
 	Lacking string `json:"lacking,omitempty"`
@@ -124,7 +124,7 @@ func HandleRead(s *rpc.Server, read func(r Request, part []byte) (int, error)) {
 	})
 }
 
-// Read is for HandleRead, and reads a version of a history.
+// Read fills part from the file of a version in the history id. It serves HandleRead.
 func (s Store) Read(id string, r Request, part []byte) (int, error) {
 	f, err := os.Open(s.Path(id, r.Number))
 	if errors.Is(err, fs.ErrNotExist) {

@@ -12,10 +12,10 @@ import (
 // tier is how many versions stay at one interval, and the factor by which the next interval is longer.
 const tier = 24
 
-// Retain returns those of some ascending entries that the policy keeps.
+// Retain returns those of the ascending entries that the policy keeps.
 //
-// A version stands for the model until the next one, so its age counts from then, and the last one never expires.
-// The latest ones of the schedule and of commands all stay. Each earlier one stays if it was the model at a multiple
+// A version represents the model until the next version, so its age counts from then, and the last never expires. The latest
+// scheduled versions and the latest ones of commands all stay. An older version stays if it represented the model at a multiple
 // of the interval for its age. With the default policy, that is an hour during the first day, and then a day.
 func (p Policy) Retain(entries []Entry, now time.Time) (kept []Entry) {
 	if !p.Keeps() {
@@ -24,7 +24,7 @@ func (p Policy) Retain(entries []Entry, now time.Time) (kept []Entry) {
 
 	ends := endsOf(entries, now)
 	ages := agesOf(ends, now)
-	later := map[bool]int{} // by whether they were scheduled
+	later := map[bool]int{} // counts newer entries, by whether they were scheduled
 	for i, e := range slices.Backward(entries) {
 		scheduled := e.Cause == Scheduled
 		wasAtMultiple := ends[i].Truncate(p.interval(ages[i])).After(e.Time)
@@ -37,8 +37,8 @@ func (p Policy) Retain(entries []Entry, now time.Time) (kept []Entry) {
 	return kept
 }
 
-// endsOf returns until when each of some ascending entries has stood for the model. That is the time of the next one, unless
-// the clock has gone back in between. The end is maxTime if neither a later entry nor now is after the entry.
+// endsOf returns, for each of the ascending entries, until when it represented the model. That is the time of the next entry,
+// unless the clock has gone back in between. The end is maxTime if neither a later entry nor now is after the entry.
 func endsOf(entries []Entry, now time.Time) []time.Time {
 	ends := make([]time.Time, len(entries))
 	for i, e := range entries {
@@ -83,17 +83,17 @@ func (p Policy) interval(age time.Duration) time.Duration {
 	return step
 }
 
-// Disk is the size of a disk, and its free bytes. Some file systems have no size.
+// Disk is the size of a disk, and its free bytes. Total is 0 on file systems that report no size.
 type Disk struct {
 	Free  int64 `json:"free"`
 	Total int64 `json:"total"`
 }
 
-// share is the part of a disk that versions may use.
+// share limits versions to 1/share of a disk.
 const share = 5
 
-// room returns the bytes that versions may have, of which some are stored. They leave more free than saves and checkpoints
-// do, and room for the next checkpoints of a model of some size. A twentieth of the free space matters to no journal.
+// room returns how many bytes all versions may take, given that they take stored bytes now. They leave more space free than saves
+// and checkpoints do, plus two checkpoints of model bytes each. They may always take a twentieth of the available space.
 func (d Disk) room(stored, model int64) int64 {
 	available := stored + d.Free
 	return min(d.Total/share, max(available-min(d.Total/10, 2<<30)-2*model, available/20))
@@ -117,7 +117,7 @@ func fit(histories map[string][]Entry, d Disk, stored int64) map[string][]Entry 
 				return true
 			}
 			next, left := all[len(all)-rank:], room
-			if rank == 1 { // the largest model so far
+			if rank == 1 { // ids are sorted by size, so this is the largest model so far
 				left = min(room, d.room(stored, next[0].Size))
 			}
 			if used+next[0].Size > left {
@@ -130,7 +130,7 @@ func fit(histories map[string][]Entry, d Disk, stored int64) map[string][]Entry 
 	return kept
 }
 
-// LastSize returns that of the last of some entries, or 0.
+// LastSize returns the size of the last entry, or 0 if there is none.
 func LastSize(entries []Entry) int64 {
 	if len(entries) == 0 {
 		return 0
@@ -138,8 +138,8 @@ func LastSize(entries []Entry) int64 {
 	return entries[len(entries)-1].Size
 }
 
-// ample reports whether fit is certain to keep everything, given the total and the largest size of the stored versions,
-// and further entries.
+// ample reports whether fit is certain to keep all stored versions and the further entries. total and largest are the total size
+// of the stored versions and the size of the largest.
 func (d Disk) ample(total, largest int64, further []Entry) bool {
 	for _, e := range further {
 		total += e.Size

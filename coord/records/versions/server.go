@@ -13,17 +13,17 @@ import (
 	formats "github.com/jubatus/jubatus-go/internal/format"
 )
 
-// Options are the settings of a server for versions. The zero value has none.
+// Options are a server's settings for archiving versions. The zero value archives none.
 type Options struct {
-	// Store is in the state directory of a standalone server. In a cluster, it is that of the machine's agent.
+	// Store is in the state directory of a standalone server. In a cluster, it is the store of the machine's agent.
 	Store Store
 
 	// Every and For change the policy of a standalone server, as in Policy.With.
 	Every, For string
 
-	// Name is the one by which clients call the model of a cluster.
+	// Name is the name by which clients call the cluster's model.
 	Name string
-	// Keep asks an agent for a version of a cluster's model, if that has versions. It may be nil.
+	// Keep asks an agent to archive a version of the cluster's model, if its policy keeps versions. It may be nil.
 	Keep func(context.Context, Request) error
 }
 
@@ -32,7 +32,7 @@ type Standalone struct {
 	Format uint64 `json:"format"`
 	Policy
 	Last uint64 `json:"last"` // the highest number that a version has had
-	// Epoch counts the replacements of the model, of which the last has begun with Base examples.
+	// Epoch counts the replacements of the model. Base is the number of examples with which the current epoch began.
 	Epoch uint64 `json:"epoch,omitempty"`
 	Base  uint64 `json:"base,omitempty"`
 }

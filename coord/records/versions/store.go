@@ -26,7 +26,7 @@ import (
 type Store string
 
 const (
-	format = 1 // of an Entry
+	format = 1 // the version of Entry's format
 
 	dataFile, entryFile = ".data", ".json"
 	maxEntry            = 16 << 20 // bytes
@@ -100,7 +100,6 @@ func (s Store) List(id string) []Entry {
 
 var errIncomplete = errors.New("the file of the version is incomplete")
 
-// read reads the file with an entry.
 func (s Store) read(id, name string) (e Entry, err error) {
 	text, err := files.Read(filepath.Join(s.folder(id), name), maxEntry)
 	if err == nil {
@@ -169,17 +168,17 @@ func (s Store) Erase(id string) error {
 // Sweep deletes what a killed process has left of a version, and versions whose file is incomplete. No Add may be running.
 func (s Store) Sweep() {
 	for _, id := range s.Histories() {
-		all, _ := os.ReadDir(s.folder(id)) // then it has nothing to delete
+		all, _ := os.ReadDir(s.folder(id)) // an unreadable folder has nothing to delete
 		for _, f := range all {
 			name := strings.TrimSuffix(strings.TrimSuffix(f.Name(), dataFile), entryFile)
 			if _, err := s.read(id, name+entryFile); errors.Is(err, fs.ErrNotExist) || errors.Is(err, errIncomplete) {
-				_ = os.RemoveAll(filepath.Join(s.folder(id), f.Name())) // it only uses space
+				_ = os.RemoveAll(filepath.Join(s.folder(id), f.Name())) // a leftover only wastes space
 			}
 		}
 	}
 }
 
-// Reclaim deletes the oldest version, and reports whether there was one. A history loses the ancestor of its model last.
+// Reclaim deletes the oldest version, and reports whether it did. The current model's latest ancestor goes last in its history.
 func (s Store) Reclaim() bool {
 	var oldest *Entry
 	var of string
@@ -198,7 +197,7 @@ func (s Store) disk() (d Disk, err error) {
 	return d, err
 }
 
-// usage returns the disk, which is zero if it is unknown, and the size of all versions.
+// usage returns the disk's size and free space, which are zero if unknown, and the size of all versions.
 func (s Store) usage() (d Disk, stored int64) {
 	d, _ = s.disk()
 	stored, _ = s.sizes()
@@ -223,7 +222,7 @@ func (s Store) sizes() (total, largest int64) {
 	return total, largest
 }
 
-// plan returns the stored versions, and those that would fit the disk after a change of one history's. While the disk
+// plan returns the stored versions, and those that would fit the disk after change is applied to the history id. While the disk
 // has ample room, it leaves out the other histories.
 func (s Store) plan(id string, change func(stored []Entry) []Entry) (stored, fitting map[string][]Entry, err error) {
 	d, err := s.disk()
@@ -255,7 +254,7 @@ func (s Store) plan(id string, change func(stored []Entry) []Entry) (stored, fit
 	return stored, fit(wanted, d, size), nil
 }
 
-// keepOnly deletes the stored versions that are not among some others, and returns their number.
+// keepOnly deletes the stored versions that are not in kept, and returns their number.
 func (s Store) keepOnly(stored, kept map[string][]Entry) (deleted int, err error) {
 	for id, all := range stored {
 		for _, e := range all {
@@ -267,13 +266,13 @@ func (s Store) keepOnly(stored, kept map[string][]Entry) (deleted int, err error
 	return deleted, err
 }
 
-// Arrange deletes the versions of a history that a policy does not keep, and makes room for the entries that others
-// have. It returns those of them that are to be added, the latest first.
+// Arrange deletes the versions of a history that p does not keep, and makes room for others, the entries on other machines. It
+// returns those of others that this machine should fetch, newest first.
 func (s Store) Arrange(id string, p Policy, others []Entry) (missing []Entry, err error) {
 	stored, fitting, err := s.plan(id, func(own []Entry) []Entry {
 		all, lineage := Merge(own, others), s.Lineage(id)
 		kept := p.Retain(all, time.Now())
-		if ancestor, err := lineage.At(all, maxTime); err == nil && p.Keeps() { // it never expires, like the last one
+		if ancestor, err := lineage.At(all, maxTime); err == nil && p.Keeps() { // like the last version, it never expires
 			kept = Merge(kept, []Entry{ancestor})
 		}
 		return lineage.prioritized(kept)
@@ -292,8 +291,8 @@ func (s Store) Arrange(id string, p Policy, others []Entry) (missing []Entry, er
 
 var errNoRoom = errors.New("versions use at most a fifth of it, and leave space for the journal")
 
-// makeRoom deletes earlier versions as far as a new one of some size needs that. If it cannot fit, nothing is deleted.
-// Neither are the version spared and those after it, unless that is 0.
+// makeRoom deletes old versions until a new one of the given size fits. It fails and deletes nothing if that is impossible, or
+// would delete a version numbered spared or higher. A spared of 0 protects none.
 func (s Store) makeRoom(id string, size int64, spared uint64) error {
 	stored, fitting, err := s.plan(id, func(own []Entry) []Entry { return append(slices.Clip(own), Entry{Version: Version{Size: size}}) })
 	if err != nil {
@@ -310,8 +309,8 @@ func (s Store) makeRoom(id string, size int64, spared uint64) error {
 	return err
 }
 
-// Guard makes versions give way to other files until ctx is done. It looks at the disk every second, and at the
-// versions once a minute or when the free space has fallen by a tenth.
+// Guard deletes old versions when the disk fills up, until ctx is done. It checks the free space every second, and the versions
+// once a minute or when the free space has fallen by a tenth.
 func (s Store) Guard(ctx context.Context, log *slog.Logger) {
 	var free int64
 	for checked := time.Now(); wait.Sleep(ctx, time.Second); {

@@ -1,8 +1,8 @@
 // Package versions keeps earlier states of a model in files.
 //
-// A version is a backup of one model, or the model file of a standalone server. Pure functions decide whether a
-// model has changed (change.go), from which version it descends (lineage.go) and which versions stay (retain.go). A Store
-// has the files, a Archiver adds to them, and remote.go lets other processes read them.
+// A version is a backup of one model, or the model file of a standalone server. Pure functions decide whether a model has changed
+// (change.go), from which version it descends (lineage.go) and which versions stay (retain.go). A Store has the files, an
+// Archiver adds to them, and remote.go lets other processes read them.
 package versions
 
 import (
@@ -62,7 +62,7 @@ const day = 24 * time.Hour
 // Default is the policy of new models.
 var Default = Policy{Every: time.Hour, For: 7 * day}
 
-// Keeps reports whether there are to be versions.
+// Keeps reports whether the policy keeps any versions.
 func (p Policy) Keeps() bool { return p.For > 0 }
 
 func (p Policy) String() string {
@@ -72,8 +72,8 @@ func (p Policy) String() string {
 	return fmt.Sprintf("a version every %s, for %s", formatDuration(p.Every), formatDuration(p.For))
 }
 
-// With returns the policy after the options --keep_every and --keep_for, which are empty unless they were given.
-// Either turns versions on, unless the second is 0.
+// With returns p changed by the options --keep_every and --keep_for, each empty if not given. Either option turns archiving on,
+// unless --keep_for is 0.
 func (p Policy) With(every, span string) (_ Policy, err error) {
 	if every == "" && span == "" {
 		return p, nil

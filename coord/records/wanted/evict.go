@@ -26,7 +26,6 @@ type Holdings struct {
 	Manifest   manifest.Manifest
 	Registered manifest.Servers
 
-	// Reports are the health reports of the model's servers.
 	Reports health.Reports
 }
 

@@ -30,7 +30,6 @@ func (s recentlyDegraded) observe(machines []Machine, now time.Time) {
 	}
 }
 
-// names returns the set of the machines that were degraded recently.
 func (s recentlyDegraded) names() map[string]bool {
 	names := map[string]bool{}
 	for name := range s {

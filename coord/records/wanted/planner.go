@@ -208,7 +208,7 @@ func (p *planner) advanceModel(ctx context.Context, r Record, name string, f mac
 	f.modelOwnsRows = known.manifest.Ring.Copies > 0
 
 	table, _ := service.Lookup(m.Type)
-	// An export that has begun must end by the rules for a fixed model.
+	// Keep Doubled as it is while a file is pending: an export that has begun must finish as one of a model that is Fixed.
 	if m.Source == nil {
 		m.Doubled = table != nil && table.Doubles() && known.manifest.Ring.Copies > 1
 	}

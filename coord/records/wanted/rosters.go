@@ -26,7 +26,6 @@ type rosterCache struct {
 	c    coord.Coordinator
 	view *coord.View
 
-	// byModelID has the members that were last read for each model.
 	byModelID map[string]cachedRoster
 }
 
@@ -45,7 +44,6 @@ type cachedRoster struct {
 	manifest manifest.Manifest
 }
 
-// dropDeletedModels drops the rosters of the models that are not in r.
 func (rs *rosterCache) dropDeletedModels(r Record) {
 	exists := map[string]bool{}
 	for _, m := range r.Models {
@@ -102,7 +100,6 @@ func (r cachedRoster) areAbsentMembersRowsCovered() bool {
 	return r.manifest.Dispensable(r.manifest.Away(r.servers))
 }
 
-// readRoster returns the registered servers and the manifest.
 func readRoster(ctx context.Context, s manifest.Store) (manifest.Servers, manifest.Manifest, error) {
 	// Read the registered servers before the manifest's members. In the other order, a server that leaves in between
 	// would seem to be a member without a session.
