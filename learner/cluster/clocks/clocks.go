@@ -17,7 +17,7 @@ type Reader struct {
 	Call func(ctx context.Context, addr, method string, params []byte) ([]byte, error)
 }
 
-// agreement is the largest offset of clocks that count as equal: two seconds, and one for the error of a reading.
+// agreement is the largest offset at which clocks count as equal: two seconds, plus one for the error of a reading.
 const agreement = 3 * time.Second
 
 // Offset returns how far the clock of the server at addr is ahead of this one. It is 0 if they agree. cluster is the name
@@ -60,8 +60,8 @@ func readClock(status []byte) (time.Time, error) {
 	return time.Time{}, errors.Join(errNoClock, d.Err())
 }
 
-// Confirmed reports whether this server's clock is not behind: some of the servers at addrs answer before ctx ends, and
-// none of these has a later time.
+// Confirmed reports whether this server's clock is not slow: at least one server in addrs answers before ctx ends, and none that
+// answers has a later time.
 func (r Reader) Confirmed(ctx context.Context, addrs []string, cluster string) bool {
 	const firstPlausibleYear = 1990 // after a power failure, all machines may agree that it is 1970
 	if r.Now().Year() < firstPlausibleYear {

@@ -1,4 +1,4 @@
-// Package consumers executes the calls of consumers, which train a model from topics and say with each call how far they have
+// Package consumers executes the calls of consumers, which train a model from topics and report with each call how far they have
 // read. Package positioned stores these positions with the model.
 package consumers
 
@@ -25,7 +25,7 @@ import (
 // Server is what a Service needs of its server.
 type Server struct {
 	ID          string // the server's address, as in the results of broadcasts
-	Incarnation string // a random text that no other process has
+	Incarnation string // a random text that identifies this start of the server
 	Model       *replica.Replica
 	Stored      *positioned.Engine // has the positions of Model
 	Journal     *durable.Store     // nil without a state directory
@@ -38,7 +38,7 @@ type Cluster struct {
 	Linear  bool          // whether the servers use the linear mixer; push mixers carry no positions
 	Wanted  string        // the name of the wanted model that the cluster serves, if any
 	Certs   *cert.Folder  // nil in an open cluster
-	Timeout time.Duration // for a call of the coordination service
+	Timeout time.Duration // the limit for a call to the coordination service
 
 	// Advanced is called when a call has changed positions but has learned nothing, so that a MIX still carries them.
 	Advanced func()
@@ -57,7 +57,7 @@ type Service struct {
 	clusterID   atomic.Pointer[string] // the result of coord.ID in a cluster without a manifest, once it has been read
 }
 
-// New returns the service for a server that has its engine and its journal.
+// New returns the service for a server whose engine and journal are already open.
 func New(server Server) *Service { return &Service{server: server} }
 
 // maxSources limits the number of positions and notes in a model.
@@ -80,8 +80,8 @@ func (s *Service) GetPositions(c *engine.Call) error {
 	return nil
 }
 
-// learnedPositions returns how far the cluster has learned, as far as this server knows. That includes the copies that it
-// holds for other servers, since these reach the model even if their server is lost. The model is locked.
+// learnedPositions returns how far the cluster has learned, as far as this server knows. That includes the journal copies that it
+// holds for other servers, which reach the model even if their server is lost. The caller must hold the model's lock.
 func (s *Service) learnedPositions() positions.Map {
 	if s.server.Journal == nil {
 		return s.server.Stored.Positions
@@ -94,7 +94,7 @@ func (s *Service) learnedPositions() positions.Map {
 	return held
 }
 
-// SetPositions handles positions.Set. That method only carries a request, which the handler of Advancing executes.
+// SetPositions handles positions.Set. It does nothing itself: the handler of Advancing executes the call's request.
 func SetPositions(c *engine.Call) error {
 	c.Out = mpack.AppendBool(c.Out, true)
 	return nil
@@ -127,7 +127,7 @@ func (s *Service) Advancing(m *service.Method, learn, usual engine.Handler) engi
 
 		lacking := s.lackingExamples(r)
 		if lacking != nil && !slices.Contains(lacking, true) {
-			c.Out = mpack.AppendNil(c.Out) // No client receives the result of a copy.
+			c.Out = mpack.AppendNil(c.Out) // only copies for a challenger get here, and no client receives their results
 			return nil
 		}
 		if lacking != nil {

@@ -9,7 +9,7 @@ import (
 
 // This file keeps a challenger from learning a record twice.
 
-// Repeats reports whether the model has already learned any example of a call with a request, which may be nil.
+// Repeats reports whether the model has already learned any example of the call with the request r, which may be nil.
 func (s *Service) Repeats(r *positions.Request) bool { return s.lackingExamples(r) != nil }
 
 // lackingExamples reports for each example of a call whether the model has yet to learn it. It returns nil if the model
@@ -28,7 +28,7 @@ func (s *Service) lackingExamples(r *positions.Request) []bool {
 	return lacking
 }
 
-// selectExamples returns the arguments and the steps of a call with only some of the examples in its first argument.
+// selectExamples returns a call's arguments and steps with only the selected examples, which are in its first argument.
 func selectExamples(args []byte, steps []positions.Step, selected []bool) ([]byte, []positions.Step, error) {
 	r := mpack.NewReader(args)
 	d := mpack.Decode(&r)

@@ -17,7 +17,7 @@ import (
 
 // This file computes the numbers by which consumers recognize a model, and notice that it was cleared or replaced.
 
-// identityFile is the file in the state directory of a standalone server that has a random text.
+// identityFile is a file in a standalone server's state directory. It contains a random text that identifies the model.
 const identityFile = "identity"
 
 // IdentifyDirectory makes the identity of a standalone server's model depend on its state directory: on the text in
@@ -37,8 +37,8 @@ func (s *Service) IdentifyDirectory(state string) {
 	}
 }
 
-// identity returns the number behind positions.State.Model. A copy of a state directory gets another number, and so does a
-// backup in a new cluster of "jubatus up".
+// identity returns the number from which positions.State.Model is derived. A copy of a state directory gets another number, and
+// so does a backup in a new cluster of "jubatus up".
 func (s *Service) identity(ctx context.Context) (uint64, error) {
 	switch c := s.server.Cluster; {
 	case c == nil:
@@ -87,7 +87,7 @@ func (s *Service) epoch() uint64 {
 	return 0
 }
 
-// digest returns a hash of some values. The hash is never 0.
+// digest returns a hash of the values. The hash is never 0.
 func digest(values ...any) uint64 {
 	sum := sha256.Sum256(fmt.Appendln(nil, values...))
 	return binary.BigEndian.Uint64(sum[:]) | 1

@@ -16,7 +16,7 @@ type Call struct {
 	Relayed bool // whether a proxy or a server has sent it
 	Stamped bool
 	Stamp   manifest.Stamp
-	Key     []byte // of a hashed method
+	Key     []byte // the key, if the method is routed by a hash
 	Tagged  bool   // whether it has the tag that an update needs to reach two owners; see service.Method.Doubles
 }
 
@@ -33,8 +33,7 @@ var (
 	errReserved   = refusal("its keys are being reassigned")
 )
 
-// Execute calls do unless the server must refuse the call. Clients that call a server directly get
-// what it has.
+// Execute calls do unless the server must refuse the call. A client that calls the server directly is never refused.
 func (h *Handover) Execute(ctx context.Context, c *Call, do func() error) error {
 	reads := c.Method.Lock == service.Analysis
 	fromServer := c.Stamped && c.Stamp.Ring == 0 // only proxies route a client's call by a version of the ring
@@ -86,15 +85,15 @@ func (h *Handover) Execute(ctx context.Context, c *Call, do func() error) error 
 		return err
 	}
 
-	// The update may have failed only here, for example because this server lacks the server that is to be changed.
-	// If the key has moved during the call, the engine has not fetched that server from the other owners.
+	// The update may have failed only here, for example because this server lacks the graph node that is to be changed. If the
+	// key has moved during the call, the engine has not fetched that node from the other owners.
 	if !complete() || moved(p, h.Member.Placement()) {
 		return refusal("it may lack data of the key: " + err.Error())
 	}
 	return err
 }
 
-// admitPeer returns an error if the caller has another model, or compares under an earlier layout.
+// admitPeer returns an error if the caller's stamp is from another epoch, or from an earlier layout of the ring.
 func (h *Handover) admitPeer(p *manifest.Placement, s manifest.Stamp) error {
 	switch {
 	case s.Epoch != h.Epoch():

@@ -13,8 +13,8 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// An owner collects only after a barrier: every member has the ring's version, and has ended the
-// updates that it had admitted before. Later updates reach the owner themselves.
+// An owner runs anti-entropy only after a barrier: every member knows the ring's version, and has finished the updates that it
+// had admitted earlier. Later updates reach the owner directly.
 
 // BarrierMethod is the method that Barrier answers.
 const BarrierMethod = "await_ring"
@@ -22,15 +22,15 @@ const BarrierMethod = "await_ring"
 // barrierLimit is how long a member waits at a barrier.
 const barrierLimit = 2 * time.Second
 
-// answer is that of a member to a barrier.
+// answer is a member's reply to BarrierMethod.
 type answer struct {
 	manifest.Server
 	empty  bool
-	silent bool // it could not be reached
+	silent bool // whether the member could not be reached
 }
 
-// barrier makes servers pass the barrier of the pass in ctx, and returns those that have. The error has a
-// silenceError if any could not be reached.
+// barrier calls BarrierMethod on servers, with the stamp of the pass in parent, and returns those that have passed. The error
+// wraps a silenceError if any could not be reached.
 func (h *Handover) barrier(parent context.Context, servers manifest.Servers, reserve bool) (passed []answer, err error) {
 	ctx, cancel := context.WithTimeout(parent, barrierLimit+time.Second)
 	defer cancel()
@@ -73,7 +73,7 @@ func (h *Handover) barrier(parent context.Context, servers manifest.Servers, res
 		err = errors.Join(err, silent)
 	}
 
-	if err != nil && h.Member.Store.Coordinator.Session().Valid { // they may have a later manifest
+	if err != nil && h.Member.Store.Coordinator.Session().Valid { // the failed servers may know a later manifest
 		limited, cancel := context.WithTimeout(parent, requestLimit)
 		defer cancel()
 		h.Member.Read(limited) //nolint:errcheck // the caller compares placements
@@ -81,8 +81,8 @@ func (h *Handover) barrier(parent context.Context, servers manifest.Servers, res
 	return passed, err
 }
 
-// Barrier waits until this server has passed the barrier for a stamp. It returns [its id, whether
-// it has no data]. With reserve, it also refuses all updates of proxies under that version.
+// Barrier waits until this server has passed the barrier for stamp. It returns [the server's id, whether it has no data]. With
+// reserve, the server also refuses all updates from proxies under that ring version.
 func (h *Handover) Barrier(ctx context.Context, stamp manifest.Stamp, reserve bool) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, barrierLimit)
 	defer cancel()
@@ -109,7 +109,7 @@ func (h *Handover) Barrier(ctx context.Context, stamp manifest.Stamp, reserve bo
 	return mpack.AppendBool(result, h.copies() == 1 && h.Empty()), nil
 }
 
-// Quiesce waits for a moment until nothing that belongs to an earlier manifest changes the model.
+// Quiesce waits, for at most barrierLimit, until no update or pass that began under an earlier manifest is running.
 func (h *Handover) Quiesce(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, barrierLimit)
 	defer cancel()
@@ -118,7 +118,7 @@ func (h *Handover) Quiesce(ctx context.Context) {
 	}
 }
 
-// await returns the first placement that is wanted.
+// await waits for a placement for which wanted is true, and returns it.
 func (h *Handover) await(ctx context.Context, wanted func(*manifest.Placement) bool) (*manifest.Placement, error) {
 	for {
 		changed := h.Member.Changed()
@@ -131,16 +131,16 @@ func (h *Handover) await(ctx context.Context, wanted func(*manifest.Placement) b
 	}
 }
 
-// fence knows under which versions the present updates and the present pass have begun.
+// fence tracks the ring versions under which the running updates and the running pass began.
 type fence struct {
 	mu         sync.Mutex
-	inside     map[uint64]int // updates, by version
-	pass       uint64         // 0 if there is none
+	inside     map[uint64]int // the number of running updates, by version
+	pass       uint64         // the version of the running pass; 0 if there is none
 	reserved   uint64         // the version under which proxies' updates are refused; 0 if there is none
 	reservedAt time.Time
 }
 
-// enter counts an update under the placement that get returns. leave must follow.
+// enter counts an update under the placement that get returns. The caller must call leave afterwards.
 func (f *fence) enter(get func() *manifest.Placement) (p *manifest.Placement, reserved bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -178,7 +178,7 @@ func (f *fence) reservation(version uint64) (bool, time.Time) {
 	return f.reserved != 0 && f.reserved == version, f.reservedAt
 }
 
-// await waits for the updates from before a version, and for a pass from before a layout.
+// await waits until no update from before version is running, and no pass from before the ring version layout.
 func (f *fence) await(ctx context.Context, version, layout uint64) error {
 	pauses := wait.Backoff{First: time.Millisecond, Last: 50 * time.Millisecond}
 	for f.busy(version, layout) {

@@ -12,10 +12,10 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
-// pass is one comparison with other members, under one layout. Its context carries it to the engine's calls.
+// pass is one round of anti-entropy with other members, under one layout. A context carries it to the engine's calls.
 type pass struct {
 	*manifest.Placement
-	members   manifest.Servers // that take part
+	members   manifest.Servers // the members that take part
 	releasing bool
 }
 
@@ -31,8 +31,8 @@ func passOf(ctx context.Context) *pass {
 	return p
 }
 
-// Releasing reports whether the comparison with a context may drop data of keys that this server
-// does not own: all owners have collected, and have the result on disk.
+// Releasing reports whether the anti-entropy round in ctx may drop data of keys that this server does not own. It may once all
+// owners have collected their data, and have it on disk.
 func Releasing(ctx context.Context) bool {
 	p := passOf(ctx)
 	return p != nil && p.releasing
@@ -43,8 +43,8 @@ var (
 	errBehind = errors.New("this server lacks data of a member that is running")
 )
 
-// collect gets the data of this server's keys, if that is due, and records a receipt if all members
-// took part. A server that is returning also compares with some of them.
+// collect runs anti-entropy for this server's keys if that is due, and records its completion in the manifest if all members took
+// part. A rejoining server (returning) runs it even if only some members answer.
 func (d *driver) collect(ctx context.Context, registered manifest.Servers, returning bool) error {
 	p := d.Member.Placement()
 	version := p.Ring.Version
@@ -62,7 +62,7 @@ func (d *driver) collect(ctx context.Context, registered manifest.Servers, retur
 	if d.copies() == 1 || !p.Owner(d.id) || !returning && !again && !x.releasing && !(behind && (all || d.attempted != version)) {
 		return nil
 	}
-	if d.Epoch() != p.Stamp.Epoch { // the others would take its data for those of the new epoch
+	if d.Epoch() != p.Stamp.Epoch { // the other members would mistake this server's data for that of the new epoch
 		return errMoved
 	}
 	ctx, end := d.begin(ctx, x)
@@ -110,9 +110,9 @@ func (d *driver) collect(ctx context.Context, registered manifest.Servers, retur
 	})
 }
 
-// retryPauses is when an owner compares again. MIX carries the index of rows, and can overrule a
-// comparison with an earlier change that a server shares late. And a process that has bypassed the owner
-// just after its return may have ended before it could report that.
+// retryPauses are the delays after which an owner runs anti-entropy again. MIX carries the index of rows, and can overrule a
+// round's result with an earlier change that a server shares late. Also, a process that bypassed the owner just after it rejoined
+// may have exited before it could report that.
 var retryPauses = []time.Duration{2 * time.Second, 10 * time.Second, time.Minute}
 
 // moved reports whether keys may have other owners or other data than before.
@@ -120,7 +120,7 @@ func moved(before, now *manifest.Placement) bool {
 	return before.Stamp.Epoch != now.Stamp.Epoch || before.Ring.Layout().Since != now.Ring.Layout().Since
 }
 
-// begin returns the context of a pass, which ends with its layout.
+// begin returns the context for the pass x, which is canceled when the layout or the epoch changes.
 func (d *driver) begin(ctx context.Context, x *pass) (_ context.Context, end func()) {
 	ctx, cancel := context.WithCancel(withPass(ctx, x))
 	d.fence.setPass(x.Ring.Version)
@@ -132,7 +132,7 @@ func (d *driver) begin(ctx context.Context, x *pass) (_ context.Context, end fun
 			}
 		}
 	})
-	if moved(x.Placement, d.Member.Placement()) { // before the fence knew of the pass
+	if moved(x.Placement, d.Member.Placement()) { // the layout changed before the fence knew of the pass
 		cancel()
 	}
 	return ctx, func() {
@@ -141,10 +141,10 @@ func (d *driver) begin(ctx context.Context, x *pass) (_ context.Context, end fun
 	}
 }
 
-// reportPeriod is the time between lines in the log about the progress.
+// reportPeriod is the time between two log lines about the progress of anti-entropy.
 const reportPeriod = 5 * time.Second
 
-// reconcile runs the engine's comparison, and logs the progress if the server has gained keys.
+// reconcile runs the engine's anti-entropy, and logs the progress if the server has gained keys.
 func (d *driver) reconcile(ctx context.Context, x *pass) error {
 	d.collecting.Store(true)
 	defer d.collecting.Store(false)
@@ -184,7 +184,7 @@ var (
 		"Digests and data that the server has received while comparing its data with those of other servers.")
 )
 
-// Metrics reports the progress. h may be nil.
+// Metrics reports the state of the ring and of anti-entropy. h may be nil.
 func (h *Handover) Metrics(set metrics.Set) {
 	p := h.Placement()
 	if p == nil {

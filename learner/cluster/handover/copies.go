@@ -12,10 +12,9 @@ import (
 	"github.com/jubatus/jubatus-go/internal/activity"
 )
 
-// This file changes the number of a ring's copies, for a service in which that depends on the engine; see
-// Server.Doubles.
+// This file changes how many copies a ring keeps of each key, for services where that depends on the engine; see Server.Doubles.
 
-// upgradePollPeriod is how often a server looks whether the last proxy of release 1.9.0 has left.
+// upgradePollPeriod is how often a server checks whether the last proxy of release 1.9.0 has left.
 const upgradePollPeriod = 5 * time.Second
 
 // copies returns how many servers own each key.
@@ -26,12 +25,12 @@ func (h *Handover) copies() int {
 	return h.Copies
 }
 
-// hasSurplusCopies reports whether the ring still has the two copies of an earlier epoch, whose engine could keep them.
+// hasSurplusCopies reports whether the ring still has two copies from an earlier epoch, although the engine now keeps only one.
 func (h *Handover) hasSurplusCopies(p *manifest.Placement) bool {
 	return h.Doubles != nil && p.Ring.Copies > 1 && !h.Doubles()
 }
 
-// resize gives the ring as many copies as the engine can keep. upgrading is set if that has to wait for a process.
+// resize gives the ring as many copies as the engine can keep. upgrading is set if that must wait for another process.
 func (d *driver) resize(ctx context.Context) (upgrading bool, err error) {
 	p := d.Member.Placement()
 	if d.Doubles == nil || d.leaving.Load() || d.Epoch() != p.Stamp.Epoch {
@@ -61,8 +60,8 @@ func (d *driver) resize(ctx context.Context) (upgrading bool, err error) {
 
 // mayDouble reports whether a ring with one copy can get a second one now.
 //
-// A member that is away has the only copy of its keys, so no owner could collect. A server of release 1.9.0, which
-// registers without its release, cannot keep copies. And a load has divided its files by the present ring.
+// It cannot while a member is offline, because that member has the only copy of its keys. Nor can it with a server of release
+// 1.9.0, which registers without its release and cannot keep copies, or during a load, whose files follow the current ring.
 func mayDouble(m manifest.Manifest, registered manifest.Servers) bool {
 	for id := range m.Roster {
 		if !registered.Has(id) {

@@ -1,8 +1,8 @@
-// Package handover keeps the data that MIX does not carry on the owners that the manifest's ring
-// names. It makes its server an owner, lets the engine collect the data of its keys from all members
-// whenever the ring has a new version, and refuses calls that the server cannot answer correctly.
+// Package handover keeps the data that MIX does not carry on the owners that the manifest's ring names. It makes its server an
+// owner, runs the engine's anti-entropy whenever the ring has a new version, and refuses calls that the server cannot answer
+// correctly.
 //
-// It has no way of its own to move data: the engines compare theirs, as after a restart.
+// The package moves no data itself: the engines compare their data with each other, as after a restart.
 package handover
 
 import (
@@ -20,7 +20,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/replica/lifecycle"
 )
 
-// Server is what a Handover needs of its server. The functions are only called once that has served.
+// Server is what a Handover needs of its server. The functions are only called once the server has begun to serve.
 type Server struct {
 	Member *member.Member
 	Life   *lifecycle.Lifecycle
@@ -30,21 +30,21 @@ type Server struct {
 	Doubles func() bool
 	// Releases is set if the engine drops data of keys that it no longer owns; see Releasing.
 	Releases bool
-	// Conditional reports whether a method leaves another result on outdated data than on complete ones,
-	// such as the removal of a node that seems to have edges. Only a complete owner executes it.
+	// Conditional reports whether a method has a different effect on outdated data than on complete data, such as the removal of
+	// a graph node that seems to have edges. Only an owner with complete data executes such a method.
 	Conditional func(method string) bool
 
-	// Compare lets the engine compare its data with those of the Owners, and puts the result on disk.
+	// Compare runs the engine's anti-entropy with the Owners, and writes the result to disk.
 	Compare func(ctx context.Context) error
 	// Empty reports whether the engine has no data. It is only called if there is one copy.
 	Empty func() bool
-	// Epoch returns that of the model.
+	// Epoch returns the number of the model's epoch.
 	Epoch func() uint64
 	// Call calls a method of another server, with the stamp that Stamp returns for ctx.
 	Call func(ctx context.Context, addr, method string, args ...[]byte) ([]byte, error)
 	// Probe is like Call, on a connection where it does not wait for the calls that move data.
 	Probe func(ctx context.Context, addr, method string, args ...[]byte) ([]byte, error)
-	// Ready is called when the server has its data, as far as other servers could be reached.
+	// Ready is called when the server has collected its data from all servers that it could reach.
 	Ready func()
 
 	Log *slog.Logger
@@ -58,17 +58,17 @@ type Handover struct {
 	lease   *lease
 	wake    chan struct{}
 
-	missed   atomic.Uint64 // how often proxies have reported that updates went past this server
-	caughtUp atomic.Uint64 // the absences that have been made up for
+	missed   atomic.Uint64 // counts the reports that updates have bypassed this server
+	caughtUp atomic.Uint64 // the value of absences when the server last caught up
 	doubt    atomic.Bool   // another owner may have missed an update of this server
 	leaving  atomic.Bool
 
-	// covered is the latest version under which the server has collected from members that had copies of all
-	// data, although some were away. That is enough for reads, but is no receipt on which others may drop data.
+	// covered is the latest ring version under which the server has collected all its data, although some members were offline.
+	// That is enough to answer reads, but does not allow other members to drop data.
 	covered atomic.Uint64
 
 	collecting atomic.Bool
-	received   atomic.Uint64 // bytes, in comparisons
+	received   atomic.Uint64 // the bytes received during anti-entropy
 }
 
 // New returns a handover, which does nothing until Start.
@@ -89,7 +89,7 @@ func (h *Handover) Placement() *manifest.Placement {
 // absences counts the occasions on which the server may have missed updates, including its start.
 func (h *Handover) absences(s *lifecycle.State) uint64 { return s.Term + h.missed.Load() }
 
-// Missed records that updates have gone past this server. It answers no reads until it has compared.
+// Missed records that updates have bypassed this server. It answers no reads until it has run anti-entropy.
 func (h *Handover) Missed() {
 	h.missed.Add(1)
 	h.signal()
@@ -117,12 +117,12 @@ type driver struct {
 	id       string
 	outsider bool // whether the server has started outside the roster, and not been an owner since
 
-	announced uint64               // the absences that the manifest records
+	announced uint64               // the value of absences that the manifest last recorded
 	madeUp    uint64               // the value of missed when the server has last caught up
-	attempted uint64               // the version of the last comparison that reached all running members
-	released  uint64               // the version of the last one that could drop data
-	repeats   []time.Time          // when to compare again
-	renewed   time.Time            // when a doubt has last changed the version
+	attempted uint64               // the version of the last pass that reached all running members
+	released  uint64               // the version of the last pass that was allowed to drop data
+	repeats   []time.Time          // when to run anti-entropy again
+	renewed   time.Time            // when renew last changed the ring's version
 	idleIn    manifest.Stamp       // the epoch for which it was logged that the server owns nothing
 	away      map[string]time.Time // since when members have had no session
 }
@@ -130,9 +130,9 @@ type driver struct {
 const (
 	// requestLimit is how long to wait for the coordination service.
 	requestLimit = 2 * time.Second
-	// firstRetry is the time until a step is repeated. It doubles up to lastRetry.
+	// firstRetry is the delay before a failed step is retried. It doubles up to lastRetry.
 	firstRetry, lastRetry = 250 * time.Millisecond, 8 * time.Second
-	// doubtPause is the least time between versions that failed calls cause.
+	// doubtPause is the minimum time between two new ring versions that are caused by failed calls.
 	doubtPause = 2 * time.Second
 )
 
@@ -165,7 +165,7 @@ func (d *driver) run(ctx context.Context) {
 	}
 }
 
-// step does what is due. It returns when more will be due even if nothing changes, or 0.
+// step does the work that is due. It returns the time until more is due even if nothing changes, or 0.
 func (d *driver) step(ctx context.Context, state *lifecycle.State) (time.Duration, error) {
 	d.noteRecordedBypass()
 	missed := d.missed.Load()
@@ -184,9 +184,9 @@ func (d *driver) step(ctx context.Context, state *lifecycle.State) (time.Duratio
 		return 0, nil
 	}
 	if missed != d.madeUp && d.announced != absences {
-		// After the announcement, proxies would send updates into the same fault again.
+		// Announce the rejoin only once the fault has ended, or proxies would again send updates that cannot arrive.
 		if err := d.reachEnough(ctx); err != nil {
-			d.Ready() // for the calls that do not need these data
+			d.Ready() // serve the calls that do not need the keys' data
 			return 0, err
 		}
 	}
@@ -200,7 +200,7 @@ func (d *driver) step(ctx context.Context, state *lifecycle.State) (time.Duratio
 	if err != nil && !returning {
 		return 0, err
 	}
-	// Locating precedes the server's readiness, so that a new model has its final layout before it gets data.
+	// Record the machines before the server is ready, so that a new model has its final layout before it gets data.
 	recheck, unlocated := d.locate(ctx, registered)
 	d.lease.chooseWitnesses(d.Member.Placement().Manifest, registered, d.id)
 	incomplete := d.collect(ctx, registered, returning)
@@ -208,7 +208,7 @@ func (d *driver) step(ctx context.Context, state *lifecycle.State) (time.Duratio
 		return 0, incomplete
 	}
 	if errors.Is(incomplete, errBehind) {
-		d.Ready() // for the calls that do not need these data
+		d.Ready() // serve the calls that do not need the keys' data
 		return 0, incomplete
 	}
 	caughtUp()
@@ -262,7 +262,7 @@ func (h *Handover) registered(ctx context.Context) (list manifest.Servers, err e
 	return list, err
 }
 
-// announce makes the server an owner, and begins a version, from which proxies learn that it is back.
+// announce makes the server an owner, and begins a ring version from which proxies learn that it has rejoined.
 func (d *driver) announce(ctx context.Context, absences uint64) error {
 	p := d.Member.Placement()
 	owner := p.Owner(d.id)
@@ -270,7 +270,7 @@ func (d *driver) announce(ctx context.Context, absences uint64) error {
 	if d.leaving.Load() || owner && announced {
 		return nil
 	}
-	version := uint64(0) // which the ring must still have, unless it is 0
+	version := uint64(0) // the version that the ring must still have; 0 for any
 	if d.copies() == 1 && !owner && p.Len() > 0 && !(d.outsider && !d.Empty()) {
 		if may, err := d.reserve(ctx, p); !may {
 			return err
@@ -278,7 +278,7 @@ func (d *driver) announce(ctx context.Context, absences uint64) error {
 		version = p.Ring.Version
 	}
 	err := d.update(ctx, func(m manifest.Manifest, _ manifest.Servers) (manifest.Manifest, error) {
-		d.noteRecordedBypass() // the return erases that record
+		d.noteRecordedBypass() // Own erases the record of the bypass
 		switch {
 		case d.leaving.Load():
 			return m, nil
@@ -294,8 +294,8 @@ func (d *driver) announce(ctx context.Context, absences uint64) error {
 	return err
 }
 
-// reserve reports whether this server may take keys whose data cannot move. It may while no owner
-// has any, and these then accept none until the ring has another version.
+// reserve reports whether this server may take keys whose data cannot move. It may if no owner has any data. The owners then
+// refuse updates until the ring has another version.
 func (d *driver) reserve(ctx context.Context, p *manifest.Placement) (bool, error) {
 	epoch := manifest.Stamp{Cluster: p.Stamp.Cluster, Epoch: p.Stamp.Epoch}
 	if d.idleIn == epoch {
@@ -325,7 +325,7 @@ func (d *driver) reserve(ctx context.Context, p *manifest.Placement) (bool, erro
 	return true, nil
 }
 
-// renew begins a version if another owner may lack an update, or a reservation was not used.
+// renew begins a new ring version if another owner may lack an update, or if a reservation was not used.
 func (d *driver) renew(ctx context.Context) error {
 	version := d.Member.Placement().Ring.Version
 	reserved, since := d.fence.reservation(version)
@@ -347,8 +347,8 @@ func (d *driver) renew(ctx context.Context) error {
 // awayLimit is how long an owner keeps its keys without a session.
 const awayLimit = 10 * time.Minute
 
-// expire gives the keys of members that stay away to others, and forgets those without a disk. It
-// returns the time until the next one is due, or 0.
+// expire reassigns the keys of members that stay offline, and drops such members if they have no disk. It returns the time until
+// the next member expires, or 0.
 func (d *driver) expire(ctx context.Context, registered manifest.Servers) (next time.Duration, err error) {
 	p, before := d.Member.Placement(), d.away
 	d.away = map[string]time.Time{}
@@ -357,7 +357,7 @@ func (d *driver) expire(ctx context.Context, registered manifest.Servers) (next 
 		switch {
 		case registered.Has(id) || id == d.id || x.Disk && (d.copies() == 1 || !p.Owner(id) || !p.Owner(d.id)):
 			continue
-		case !x.Disk: // after an outage of the coordination service, it registers again within that time
+		case !x.Disk: // after an outage of the coordination service, a live server registers again within this time
 			limit = d.Member.Store.Coordinator.Session().Timeout
 		}
 		if d.away[id] = before[id]; d.away[id].IsZero() {

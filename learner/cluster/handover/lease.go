@@ -23,29 +23,29 @@ import (
 const BypassedMethod = "was_bypassed"
 
 const (
-	// leaseTime has passed when an update that has bypassed the owner is acknowledged.
+	// leaseTime is how long a renewal is valid. An update that bypasses the owner is acknowledged only after this time.
 	leaseTime = bypass.LeaseTime
-	// renewalLimit is the timeout of a renewal. The owner then answers without a lease, because it may be the last one.
+	// renewalLimit is the timeout of a renewal. The owner then answers without a lease, because it may be the only server left.
 	renewalLimit = time.Second
-	// isolatedTime is how long reads do not wait after the start of a renewal that has timed out.
+	// isolatedTime is how long after the start of a timed-out renewal reads are answered without waiting for another.
 	isolatedTime = 3 * renewalLimit
 )
 
-// lease has the state of the renewals.
+// lease lets an owner answer reads for leaseTime after other servers have confirmed that it was not bypassed.
 type lease struct {
 	wanted    chan struct{} // asks for a renewal
 	last      atomic.Pointer[renewal]
 	witnesses atomic.Pointer[manifest.Servers] // the servers to ask; nil if the owner needs no lease
 
-	// bypassed is the latest Progress.Bypassed of the owner that it has learned of.
+	// bypassed is the owner's latest known Progress.Bypassed.
 	bypassed atomic.Uint64
 }
 
 // renewal is the result of a renewal. It is immutable.
 type renewal struct {
 	began time.Time
-	lasts time.Duration // from began, for which reads need not wait for the next one
-	next  chan struct{} // closed when the next one has ended
+	lasts time.Duration // how long after began reads need no further renewal
+	next  chan struct{} // closed when the next renewal has ended
 }
 
 func newLease() *lease {
@@ -83,7 +83,7 @@ func (l *lease) await(ctx context.Context) error {
 	for {
 		last := l.last.Load()
 		age := arrived.Sub(last.began)
-		if age > leaseTime/2 { // early enough that frequent reads never wait
+		if age > leaseTime/2 { // renew early, so that frequent reads never wait
 			wait.Wake(l.wanted)
 		}
 		if age < last.lasts {
@@ -152,18 +152,18 @@ func (h *Handover) askWitness(ctx context.Context, witness manifest.Server) erro
 // Bypassed returns an owner's Progress.Bypassed in this server's manifest.
 func (h *Handover) Bypassed(id string) uint64 { return h.Member.Placement().Ring.Progress[id].Bypassed }
 
-// noteRecordedBypass is noteBypass for what this server's own manifest says.
+// noteRecordedBypass calls noteBypass with the bypass that this server's own manifest records.
 func (h *Handover) noteRecordedBypass() { h.noteBypass(h.Bypassed(h.Member.Server().ID)) }
 
-// noteBypass makes this server catch up if it was bypassed under a version of the ring, and has not returned since.
+// noteBypass makes this server catch up if it was bypassed under the given ring version, and has not rejoined since.
 func (h *Handover) noteBypass(version uint64) {
 	if h.absentSince(version) && h.lease.bypassed.Swap(version) != version {
 		h.Missed()
 	}
 }
 
-// absentSince reports whether this server has not announced its return after a version, which may be 0 for none.
-// Until it has, proxies may continue to bypass it.
+// absentSince reports whether this server has not announced a rejoin after the given ring version. It is false for version 0.
+// Until the server has, proxies may continue to bypass it.
 func (h *Handover) absentSince(version uint64) bool {
 	if version == 0 {
 		return false

@@ -44,8 +44,8 @@ func (h *Handover) Resign(ctx context.Context) error {
 	})
 }
 
-// AwaitReceipts returns nil when all owners have this server's data on disk. It has resigned, and
-// executes no more updates.
+// AwaitReceipts returns nil when all owners have this server's data on disk. The server must have resigned, and must execute no
+// more updates.
 func (h *Handover) AwaitReceipts(ctx context.Context) error {
 	if h.copies() == 1 {
 		return nil
@@ -65,7 +65,7 @@ func (h *Handover) AwaitReceipts(ctx context.Context) error {
 	for {
 		changed := h.Member.Changed()
 		registered, err := h.registered(ctx)
-		if err == nil { // afterwards, so that a server which has just left does not seem to be away
+		if err == nil { // read the manifest second, so that a server which has just left does not seem to be offline
 			_, err = h.Member.Read(ctx)
 		}
 		if err != nil {
@@ -87,7 +87,7 @@ func (h *Handover) AwaitReceipts(ctx context.Context) error {
 	}
 }
 
-// ForgetIfDiskless removes a server without a disk from the roster, so that no server waits for its return.
+// ForgetIfDiskless removes this server from the roster if it has no disk, so that no server waits for it to rejoin.
 func (h *Handover) ForgetIfDiskless(ctx context.Context) {
 	if self := h.Member.Server(); !self.Disk {
 		h.leaving.Store(true)

@@ -16,11 +16,11 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/service"
 )
 
-// Owners is engine.Peers.Owners for a recorded ring. If more servers are wanted than there are
-// copies, members that own nothing come last: they may still have data.
+// Owners is engine.Peers.Owners for a recorded ring. If n exceeds the number of copies, members that own nothing come last: they
+// may still have data.
 //
-// For a client's call, the next owners stand in for those that are not running. A comparison gets
-// the true owners, and those that take no part in it have no address.
+// For a client's call, the next owners on the ring stand in for those that are not running. Anti-entropy gets the true owners,
+// and those that do not take part in the pass have no address.
 func (h *Handover) Owners(ctx context.Context, p *manifest.Placement, view *coord.Ring, key []byte, n int) (owners []engine.Peer) {
 	x := passOf(ctx)
 	var running []coord.Identity
@@ -86,7 +86,7 @@ func (h *Handover) Called(ctx context.Context, m *service.Method, result []byte,
 		if lost && remote != nil && !x.releasing {
 			return nil // that server collects for itself when its disk has space again
 		}
-	} else if lost && h.Placement() != nil { // a server that is not ready compares anyway
+	} else if lost && h.Placement() != nil { // a server that is not ready runs anti-entropy anyway
 		h.doubt.Store(true)
 		h.signal()
 		if !rpc.NotSent(err) {

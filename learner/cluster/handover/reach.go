@@ -12,7 +12,7 @@ import (
 
 // This file decides whether an owner that was bypassed reaches enough members to catch up.
 
-// silenceError is the error for members that could not be reached, by their ids.
+// silenceError lists the ids of the members that could not be reached.
 type silenceError []string
 
 func (silenceError) Error() string { return "running members do not answer" }
@@ -40,10 +40,10 @@ func suffices(m manifest.Manifest, owner string, running manifest.Servers, silen
 	return onlyOne && third
 }
 
-// reachEnough returns nil as soon as the members that have answered suffice.
+// reachEnough probes the other members, and returns nil as soon as those that have answered have all updates; see suffices.
 func (d *driver) reachEnough(ctx context.Context) error {
 	m := d.Member.Placement().Manifest
-	others, _ := d.registered(ctx) // which returns all members after an error
+	others, _ := d.registered(ctx) // after an error, the result has all members
 	others = slices.DeleteFunc(others, func(s manifest.Server) bool { return s.ID == d.id || !m.Has(s.ID) })
 
 	var silent []string

@@ -11,17 +11,17 @@ import (
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
-// running decides which servers get the calls that this one makes for clients: those with ring nodes,
-// which a server removes as soon as it begins to stop.
+// running decides which servers get the calls that this server makes for clients: those with ring nodes in the coordination
+// service, which a server removes as soon as it begins to stop.
 //
-// An owner that returns creates its ring nodes, begins a version, and collects only the updates from
-// before that version. A view may learn of the servers later than the server learns of the version, so
-// an owner counts as away only after the servers were read under that version.
+// A rejoining owner creates its ring nodes, begins a ring version, and collects only the updates from before that version. The
+// cached view may show those nodes later than this server learns of the version. So an owner counts as offline only after the
+// nodes were read under that version.
 type running struct {
 	mu      wait.Mutex
 	view    *coord.Ring
 	version uint64
-	read    []coord.Identity // since view and version were the latest
+	read    []coord.Identity // the servers that readRing found for view and version
 }
 
 // list returns the servers that are running under a placement, given the ring in the server's view.
@@ -48,8 +48,8 @@ func (r *running) list(ctx context.Context, store manifest.Store, p *manifest.Pl
 // readLimit is how long a client's call may wait for the ring nodes.
 const readLimit = 500 * time.Millisecond
 
-// readRing returns the servers that have ring nodes now. It returns none if that cannot be found out:
-// owners then get what they have missed when they repeat their comparison.
+// readRing returns the servers that have ring nodes now, or none after an error. Owners that are skipped then get the missed
+// updates in their next round of anti-entropy.
 func readRing(ctx context.Context, store manifest.Store) (servers []coord.Identity) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), readLimit)
 	defer cancel()

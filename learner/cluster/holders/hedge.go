@@ -7,13 +7,14 @@ import (
 	"time"
 )
 
-// headStart is how long a candidate is tried alone. Two can be silent before an update stops waiting for its copy.
+// headStart is how long a candidate is tried before the next one starts. It allows for two silent candidates before an update
+// stops waiting for its copy.
 const headStart = 300 * time.Millisecond
 
-// firstToSucceed calls try for each of some addresses in turn, until one call has succeeded, and returns its address.
+// firstToSucceed calls try for each of addrs in turn until a call succeeds, and returns that address.
 //
-// A call that takes longer than headStart continues beside the next one, because its server may be just as fast as the
-// others. The first call runs in the caller's goroutine, since it is nearly always the only one.
+// A call that takes longer than headStart continues beside the next one, because its server may be just as fast as the others.
+// The first call runs in the caller's goroutine, since it is nearly always the only one.
 func firstToSucceed(ctx context.Context, addrs []string, try func(context.Context, string) error) (string, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

@@ -1,7 +1,7 @@
-// Package holders chooses the server on another machine, the holder, that stores a second copy of what a server has
+// Package holders chooses the holder of a server: a server on another machine that stores a second copy of what it has
 // acknowledged.
 //
-// Nothing records the choice. A server stays with its holder for as long as that answers promptly.
+// The choice is not recorded. A server keeps its holder for as long as the holder answers promptly.
 package holders
 
 import (
@@ -26,7 +26,7 @@ type Holders struct {
 	// known has the result of candidates. It stays as it is while the coordination service cannot be reached.
 	known atomic.Pointer[manifest.Servers]
 
-	// latest is the address of the server that has last stored something.
+	// latest is the address of the holder of the last successful Send.
 	latest atomic.Value
 }
 
@@ -38,7 +38,7 @@ func New(m *member.Member) *Holders {
 	return h
 }
 
-// readLimit is how long a reading of the registered servers may take, and readPause the time until a failed one is repeated.
+// readLimit is the timeout for reading the registered servers, and readPause is the delay before a retry.
 const readLimit, readPause = 5 * time.Second, time.Second
 
 // Start reads the registered servers, and follows their changes until stop is called.
@@ -70,7 +70,7 @@ func (h *Holders) read(ctx context.Context) error {
 // firstRelease is the first release whose servers store copies, and keep them from counting twice in a MIX.
 const firstRelease = "1.10.0"
 
-// Supported reports whether all of some servers know about copies.
+// Supported reports whether all registered servers run a release that supports copies.
 func Supported(registered manifest.Servers) bool {
 	return !slices.ContainsFunc(registered, func(s manifest.Server) bool { return version.Before(s.Release, firstRelease) })
 }
@@ -102,7 +102,7 @@ func byAddress(a, b manifest.Server) int {
 // Exist reports whether another machine has a server that could be the holder.
 func (h *Holders) Exist() bool { return len(*h.known.Load()) > 0 }
 
-// ErrNone is the error of Send unless Exist.
+// ErrNone is the error of Send if there is no possible holder.
 var ErrNone = errors.New("no other machine runs a server that can store copies")
 
 // Send calls transfer with the address of the holder. If that fails or is slow, it also tries the other candidates, until
@@ -121,7 +121,7 @@ func (h *Holders) Send(ctx context.Context, transfer func(ctx context.Context, a
 	return err
 }
 
-// addresses returns those of the candidates, in the order in which to try them.
+// addresses returns the candidates' addresses in the order in which to try them, the latest holder first.
 func (h *Holders) addresses() (addrs []string) {
 	latest := h.latest.Load()
 	for _, s := range *h.known.Load() {

@@ -42,7 +42,7 @@ func (s *Service) HandleInherit(_ context.Context, req *rpc.Request, out []byte)
 	case s.store == nil:
 		return nil, errNoHeir
 	}
-	req.Commit() // the sender drops the batch
+	req.Commit() // commit before replying, because the sender then drops the batch
 	return mpack.AppendNil(out), s.store.Inherit(batch)
 }
 
@@ -90,7 +90,7 @@ func (s *Service) handOver(ctx context.Context, cluster string) error {
 		return nil
 	}
 
-	// A lesson stays in the store until the journal has it, and must not move meanwhile.
+	// A prediction that is being learned stays in the store until the journal has it, and must not move meanwhile.
 	if err := s.learning.LockContext(ctx); err != nil {
 		return err
 	}
@@ -103,7 +103,7 @@ func (s *Service) handOver(ctx context.Context, cluster string) error {
 	return move()
 }
 
-// move is handOver without its precautions.
+// move sends the predictions to active servers of cluster. The caller must hold s.learning, and have ended the mirror.
 func (s *Service) move(ctx context.Context, cluster string) error {
 	if s.store.Size() == 0 {
 		return nil

@@ -133,8 +133,8 @@ func (s *Service) learnExpired(ctx context.Context) {
 	}
 }
 
-// learnLessons passes predictions to the model and removes them, until the model refuses one for the present. It reports
-// whether all are removed.
+// learnLessons passes the due predictions to the model and removes them, until the model refuses one temporarily. It reports
+// whether all were removed.
 func (s *Service) learnLessons(ctx context.Context, due []waiting.Lesson) bool {
 	done := 0
 	for done < len(due) && (due[done].Discarded() || s.learnLesson(ctx, due[done])) {

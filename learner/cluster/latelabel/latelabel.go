@@ -23,7 +23,7 @@ import (
 
 // Server is what a Service needs of its server.
 type Server struct {
-	Name    string // of the server's cluster
+	Name    string // the name of the server's cluster
 	Life    *lifecycle.Lifecycle
 	RPC     *rpc.Server // executes MethodLearnExpired
 	Cluster *Cluster    // nil for a standalone server
@@ -41,9 +41,9 @@ type Server struct {
 type Cluster struct {
 	Member  *member.Member
 	Wanted  bool          // whether the cluster serves a wanted model, which can have a second cluster
-	Timeout time.Duration // for a call of the coordination service
+	Timeout time.Duration // the limit for a call to the coordination service
 
-	// Mirroring is for second copies of the predictions. There are none if it is nil.
+	// Mirroring configures the second copies of the predictions. If it is nil, there are none.
 	Mirroring *mirroring.Server
 
 	// Ready returns an error if the server should receive no calls.
@@ -71,7 +71,7 @@ type Service struct {
 	learning wait.Mutex     // held while predictions are learned or moved
 	warned   bool           // whether one-sided labels have been logged; only the goroutine of Start uses it
 	refusals rate.Sometimes // limits the warnings about predictions that the model refuses
-	failures rate.Sometimes // limits those about the disk
+	failures rate.Sometimes // limits the warnings about failed syncs
 }
 
 // New returns a service for a server that has no engine yet. Attach must follow before the server executes calls.
@@ -108,7 +108,7 @@ func (s *Service) Open(ctx context.Context, state string, isDefault bool) error 
 		s.resumer.Resume()
 	}
 
-	// This comes before the claim, because it may drop all predictions in the store.
+	// Open the mirrors before claiming predictions, because that may drop all predictions in the store.
 	if err := s.openMirrors(ctx); err != nil {
 		return err
 	}
@@ -119,7 +119,6 @@ func (s *Service) Open(ctx context.Context, state string, isDefault bool) error 
 	return nil
 }
 
-// startTask runs a function until Close.
 func (s *Service) startTask(run func(context.Context)) {
 	s.stopTasks = append(s.stopTasks, wait.Go(context.Background(), run))
 }

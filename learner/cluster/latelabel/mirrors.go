@@ -39,7 +39,7 @@ func (s *Service) HandleMirror(ctx context.Context, req *rpc.Request, out []byte
 	return holder.Handle(ctx, req, out)
 }
 
-// release reports whether no other server can learn the predictions that are due.
+// release reports whether the due predictions may be learned, because no other server can learn them anymore.
 func (s *Service) release(ctx context.Context) bool {
 	owner := s.owner.Load()
 	return owner == nil || owner.Release(ctx)

@@ -32,7 +32,7 @@ func (f *follower) admit(ctx context.Context) (manifest.Record, error) {
 		return membership.Upgrade(now, registered, actives, c, f.Member.NewCluster(), f.Config), err
 	})
 	if err == nil && r.Has(self.ID) {
-		_ = f.Member.SetLeaving(false) // on a full disk, the server only does not start without the service
+		_ = f.Member.SetLeaving(false) // on a full disk, the only harm is that the server cannot start offline
 	}
 	return r, err
 }
@@ -51,7 +51,7 @@ func (f *follower) Enter(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for { // as long as the coordination service does not answer
+	for { // retry while the coordination service does not answer
 		if err := f.execute(ctx, membership.Enter); !errors.Is(err, context.DeadlineExceeded) || ctx.Err() != nil {
 			return err
 		}
@@ -69,7 +69,7 @@ func (f *follower) checkClones(ctx context.Context) error {
 		if s.ID != self.ID || s.Identity == self.Identity {
 			continue
 		}
-		limited, cancel := context.WithTimeout(ctx, time.Second) // it may be this server before it moved
+		limited, cancel := context.WithTimeout(ctx, time.Second) // the entry may be this server's old address
 		id, failed := call(limited, s.Identity.Addr(), "follow_manifest", mpack.AppendBool(nil, false))
 		cancel()
 		if failed == nil && string(id) == self.ID {

@@ -17,9 +17,9 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/outcome"
 )
 
-// A call that changes what all servers have, such as their arms or labels, travels with a commit.
-// Every member executes it right after the result of the MIX, which has all earlier updates, so no
-// replay can undo it. A server that has missed it is below the low-water mark, and adopts a model.
+// A call that changes state which all servers share, such as their arms or labels, is distributed with a commit. Every member
+// executes it right after the result of the MIX, which has all earlier updates, so no replay can undo it. A server that has
+// missed the call is below the low-water mark, and copies a peer's model.
 
 const (
 	// broadcastBytes bounds the arguments of the calls that share a commit, unless there is only one.
@@ -35,14 +35,14 @@ type broadcast struct {
 
 	// Guarded by broadcasts.mu.
 	sent    bool             // whether any server may have executed it
-	outcome *replica.Outcome // of its first execution on this server
+	outcome *replica.Outcome // the outcome of its first execution on this server
 }
 
 // broadcasts are the calls that this server has to commit.
 type broadcasts struct {
 	mu       sync.Mutex
 	waiting  []*broadcast
-	carried  []*broadcast // by the commit with the result's name
+	carried  []*broadcast // the calls in the MIX result whose name is carrying
 	carrying uint64
 }
 
@@ -62,7 +62,7 @@ func (q *broadcasts) withdraw(b *broadcast) (sent bool) {
 	return b.sent
 }
 
-// load returns the calls for the result with a name.
+// load selects and returns the waiting calls that the MIX result with the given name will carry.
 func (q *broadcasts) load(name uint64) (calls []engine.Change) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -77,7 +77,7 @@ func (q *broadcasts) load(name uint64) (calls []engine.Change) {
 	return calls
 }
 
-// Executed implements Protocol. It keeps the first outcomes, if the result is this server's.
+// Executed implements Protocol. If this server made the result, it keeps each carried call's first outcome.
 func (c *committer) Executed(name uint64, outcomes []replica.Outcome) {
 	q := &c.broadcasts
 	q.mu.Lock()
@@ -92,7 +92,7 @@ func (c *committer) Executed(name uint64, outcomes []replica.Outcome) {
 	}
 }
 
-// committed ends the calls of the result with a name.
+// committed completes the calls that the MIX result with the given name has carried.
 func (q *broadcasts) committed(name uint64) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -112,7 +112,7 @@ func (b *broadcast) pending() bool { return !wait.Closed(b.done) }
 
 // Broadcast implements Protocol.
 func (c *committer) Broadcast(ctx context.Context, call engine.Change) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, c.Limit+c.coordinator.Session().Timeout) // for a killed member's session
+	ctx, cancel := context.WithTimeout(ctx, c.Limit+c.coordinator.Session().Timeout) // a killed member's session must expire
 	defer cancel()
 	defer context.AfterFunc(c.Context, cancel)()
 	b := c.broadcasts.add(call)
@@ -152,15 +152,15 @@ func (c *committer) Broadcast(ctx context.Context, call engine.Change) ([]byte, 
 	return b.outcome.Result, b.outcome.Err
 }
 
-// passengers returns the waiting calls for the result of a commit, unless that will fail because a
-// member has not taken part.
+// passengers returns the waiting calls that the result of r is to carry. It returns none if the commit will fail, because a
+// member has not taken part in the round.
 func (c *committer) passengers(r Round) []engine.Change {
 	if r.record.Legacy || !slices.Contains(r.From, c.Member.Identity) {
 		return nil
 	}
 	for id := range r.record.Roster {
 		if at := r.record.Identity(id); slices.Contains(r.Nodes, at) && !slices.Contains(r.From, at) {
-			// It does not matter if another server is registered at the member's address.
+			// A missing member only matters if it is registered itself, rather than another server at its address.
 			if registered, err := c.registered(c.Context); err != nil || registered.Has(id) {
 				return nil
 			}

@@ -26,10 +26,10 @@ type card struct {
 	Type    string `json:"type"`
 	Name    string `json:"name"`
 	Service string `json:"service"` // see coord.ID
-	Hosts   string `json:"hosts"`   // of the coordination service, as the user has given them
+	Hosts   string `json:"hosts"`   // the coordination service's hosts, as the user gave them
 	// Leaving is set from just before the server removes itself from the roster until it is admitted again.
 	Leaving  bool            `json:"leaving,omitempty"`
-	Manifest json.RawMessage `json:"manifest,omitempty"` // the last one that the server has read
+	Manifest json.RawMessage `json:"manifest,omitempty"` // the last manifest that the server has read
 
 	cached manifest.Manifest // Legacy if there is none
 }
@@ -73,7 +73,7 @@ func (c card) text() []byte {
 // serving reports whether the server was in the roster when it last knew the manifest.
 func (c card) serving() bool { return !c.Leaving && c.cached.Has(c.ID) }
 
-// Detach makes a state directory that of no cluster, because a standalone server uses it.
+// Detach removes a state directory's cluster membership, so that a standalone server can use it.
 func Detach(dir string) error {
 	if err := os.Remove(filepath.Join(dir, cardName)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("take the state directory out of its cluster: %w", err)

@@ -17,16 +17,17 @@ import (
 // committer makes commits; see membership.Commit.
 type committer struct {
 	*base
-	incarnation uint64 // of the markers
-	markers     uint64 // guarded by the master lock
+	incarnation uint64 // identifies the markers, the synthetic changes that commits add
+	markers     uint64 // the number of the last marker; guarded by the master lock
 	broadcasts  broadcasts
-	next        atomic.Pointer[time.Time] // before which a failed commit is not retried
+	next        atomic.Pointer[time.Time] // the earliest time at which to retry a failed commit
 }
 
 // commitPause is the time between attempts to make a commit that no call waits for.
 const commitPause = 5 * time.Second
 
-// commit makes a commit. With leave, it also removes this server from the roster. This server is the master.
+// commit leads a MIX, and makes its result durable on all members. With leave, it also removes this server from the roster. The
+// caller must hold the master lock.
 func (c *committer) commit(ctx context.Context, leave bool) error {
 	c.markers++
 	var calls []engine.Change
@@ -76,7 +77,7 @@ func (c *committer) committed(now manifest.Manifest) bool {
 	return now.Demands(c.Disk.Updates())
 }
 
-// receipts returns nil when all members have confirmed that they would restore a model.
+// receipts returns nil when all members have confirmed that they would restore the model want after a crash.
 func (c *committer) receipts(ctx context.Context, members manifest.Servers, want changes.ModelVersion) error {
 	call, hangUp := c.Dial()
 	defer hangUp()

@@ -13,13 +13,13 @@ import (
 	"github.com/jubatus/jubatus-go/learner/disk/durable"
 )
 
-// belongs reports whether the card is of the cluster with a manifest, in a service.
+// belongs reports whether the card is from the cluster that has the manifest m in the given coordination service.
 func (c card) belongs(m manifest.Manifest, service string) bool {
 	return membership.Belongs(c.cached, c.Service, m, service)
 }
 
-// Connect reads the ids of the cluster, so that state directories can be ranked. It returns an
-// error if one is open already, and belongs to another cluster.
+// Connect reads the cluster's ids, so that state directories can be ranked. It returns an error if a directory is already open
+// and belongs to another cluster.
 func (m *Member) Connect(ctx context.Context) error {
 	service, err := coord.ID(ctx, m.Store.Coordinator, m.Store.Type, m.Store.Name)
 	if err != nil {
@@ -49,7 +49,7 @@ func (m *Member) accepts(c card, service string) error {
 		"To use its model in this cluster, write it to a file with jubatus journal --output, and load that with jubatus cluster load", m.Dir, membership.ErrForeign)
 }
 
-// Service returns what coord.ID has returned.
+// Service returns the cluster's id in the coordination service; see coord.ID.
 func (m *Member) Service() string {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -67,9 +67,8 @@ func (m *Member) NewCluster() string {
 	return m.card.Service
 }
 
-// Offline prepares a start without the coordination service. It returns the cached configuration,
-// and false unless the state directory is that of a member. Whether it is of the same cluster can
-// only be told from the service's hosts.
+// Offline prepares a start without the coordination service, and returns the cached configuration. ok is false unless the state
+// directory belongs to a member. Only the service's hosts show whether it is a member of the same cluster.
 func (m *Member) Offline() (config string, ok bool) {
 	c, err := m.cardIn(m.Dir)
 	if !m.Epochs || m.Dir == "" || err != nil || !c.serving() || c.Hosts != m.Hosts {
@@ -90,7 +89,7 @@ func (m *Member) cardIn(dir string) (card, error) {
 	return c, err
 }
 
-// durable.Rank ranks a default directory.
+// Rank returns how well the default state directory dir suits this server.
 func (m *Member) Rank(dir string) durable.Rank {
 	c, err := m.cardIn(dir)
 	m.mu.Lock()
@@ -106,7 +105,7 @@ func (m *Member) Rank(dir string) durable.Rank {
 	return durable.RankFormer
 }
 
-// Open takes the identity of the state directory, which is locked, or gives it a new one.
+// Open adopts the server id in the state directory, or stores a new one there. The directory must be locked.
 func (m *Member) Open() error {
 	c, err := m.cardIn(m.Dir)
 	if err != nil {
@@ -118,7 +117,7 @@ func (m *Member) Open() error {
 	if err != nil {
 		return err
 	}
-	_ = files.RemoveRemains(filepath.Join(m.Dir, cardName)) // they only take space
+	_ = files.RemoveRemains(filepath.Join(m.Dir, cardName)) // leftover temporary files only waste space
 	if err := m.changeCard(func(own *card) {
 		if c.ID == "" {
 			c = m.newCard("")
@@ -132,8 +131,8 @@ func (m *Member) Open() error {
 	return nil
 }
 
-// Trusted reports whether the server's model may have a later epoch than the manifest because it
-// was cleared or loaded before there was one. That ends with Distrust.
+// Trusted reports whether the server's model may have a later epoch than the manifest, because it was cleared or loaded before
+// the cluster had a manifest. That ends with Distrust.
 func (m *Member) Trusted() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -55,8 +55,8 @@ func (r replacer) presentEpoch(ctx context.Context) (uint64, error) {
 	return now.Epoch.Number, err
 }
 
-// begin begins an epoch, unless the present one has begun after that with the number before and
-// is as good. staged is as in membership.Replacement.
+// begin begins the epoch e, unless another call has begun an equivalent one since the epoch before. staged is as in
+// membership.Replacement.
 func (r replacer) begin(ctx context.Context, before uint64, e manifest.Epoch, staged func(manifest.Servers) error) error {
 	ctx, cancel := context.WithTimeout(ctx, requestLimit)
 	defer cancel()
@@ -64,13 +64,12 @@ func (r replacer) begin(ctx context.Context, before uint64, e manifest.Epoch, st
 	change := membership.Replacement{Epoch: e, Before: before, Disk: r.Disk != nil, Fits: r.Fits, Staged: staged, At: r.Member.Now()}
 	_, err := r.Member.Update(ctx, change.Begin)
 	refused := errors.Is(err, membership.ErrOtherConfig) || errors.As(err, new(*saverecord.MissingError))
-	if err != nil && !refused { // only the answer may be lost
+	if err != nil && !refused { // the write may have succeeded, and only its reply been lost
 		return fmt.Errorf("%w%s", err, outcome.Partial)
 	}
 	return err
 }
 
-// keep calls Server.Keep, unless that is nil.
 func (r replacer) keep(ctx context.Context, cause string, epoch uint64) {
 	if r.Keep != nil {
 		r.Keep(ctx, cause, epoch)
@@ -127,7 +126,7 @@ func (r replacer) LoadSaved(ctx context.Context, id string, relayed bool, alone 
 		staged, err := r.saved.stageLatest(ctx, marker, id, relayed)
 		parts := staged.files() > 1
 		if err == nil {
-			_, _ = r.Mix(ctx, nil) // so that any server sets the whole model aside; each keeps its own updates anyway
+			_, _ = r.Mix(ctx, nil) // so that each server sets the whole model aside; a failed MIX loses nothing
 			err = r.begin(ctx, before, manifest.Epoch{Cause: cause, Marker: marker, Parts: parts}, staged.check)
 		}
 		if err == nil {
@@ -150,7 +149,7 @@ func (r replacer) LoadSaved(ctx context.Context, id string, relayed bool, alone 
 	return nil
 }
 
-// stageBackup handles the method stage_backup, whose argument is a marker that a model file follows.
+// stageBackup handles the method stage_backup, whose argument is a marker followed by a model file.
 func (r replacer) stageBackup(argument []byte, working func()) ([]byte, error) {
 	args := mpack.NewReader(argument)
 	marker, err := args.Uint64()
@@ -193,8 +192,8 @@ func (r replacer) LoadBackup(marker uint64, content []byte, alone func() error) 
 	return err
 }
 
-// announce returns when every server has entered the present epoch, or has lost its session. With
-// serving, it also gives them a moment to get the model.
+// announce returns when every server has entered the current epoch or lost its session. With serving, it also waits until they
+// serve the new model.
 func (r replacer) announce(ctx context.Context, serving bool) error {
 	ctx, cancel := context.WithTimeout(ctx, r.Limit+2*r.coordinator.Session().Timeout)
 	call, hangUp := r.Dial()
@@ -240,8 +239,8 @@ func (r replacer) announce(ctx context.Context, serving bool) error {
 // has usually ended, but it may also run behind a firewall.
 const watchTime = 500 * time.Millisecond
 
-// notify makes a server follow the manifest, and tries until ctx ends. A process that has ended or
-// is just starting reads it before it serves.
+// notify makes the server at addr follow the manifest, retrying until ctx ends. A process that has exited or is just starting
+// needs no notice, because it reads the manifest before it serves.
 func notify(ctx context.Context, call Caller, addr string, argument []byte) bool {
 	for {
 		_, err := call(ctx, addr, "follow_manifest", argument)
@@ -257,7 +256,7 @@ func notify(ctx context.Context, call Caller, addr string, argument []byte) bool
 	}
 }
 
-// followManifest handles the method follow_manifest. Its result is the id of the server, if that is running.
+// followManifest handles the method follow_manifest. Its result is the server's id, or empty if it is starting or stopping.
 func (r replacer) followManifest(argument []byte, working func()) ([]byte, error) {
 	args := mpack.NewReader(argument)
 	serving, err := args.Bool()
@@ -276,7 +275,7 @@ func (r replacer) followManifest(argument []byte, working func()) ([]byte, error
 	if err == nil && serving {
 		life.Until(r.Context, func(s *lifecycle.State) bool { return s.Phase >= lifecycle.Serving })
 	}
-	if r.Status.State().Barred != nil { // it answers no calls
+	if r.Status.State().Barred != nil { // a barred server answers no calls, so it need not enter the epoch
 		err = nil
 	}
 	return []byte(r.Member.Server().ID), err

@@ -11,7 +11,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/cluster/membership"
 )
 
-// fenceLimit is how long a call waits for the manifest, and how long calls do without it after a failed read.
+// fenceLimit is how long a call waits for the manifest, and how long calls skip reading it after a failed read.
 const fenceLimit = time.Second
 
 // Fence keeps a server that has withdrawn from serving a model which its cluster has replaced since.
@@ -21,11 +21,11 @@ const fenceLimit = time.Second
 type Fence struct {
 	n *base
 
-	reads atomic.Uint64 // how many have begun
+	reads atomic.Uint64 // the number of reads that have begun
 
 	reading   wait.Mutex // guards the following fields
 	completed uint64     // the number of the latest read that has ended
-	failed    time.Time  // when that has failed, or zero
+	failed    time.Time  // when the latest read failed, or zero if it succeeded
 	latest    manifest.Manifest
 	known     bool // whether any read has succeeded
 }
@@ -54,8 +54,8 @@ func (f *Fence) Check(ctx context.Context, session coord.Session, update bool) e
 	return membership.Fenced(now, f.n.Member.Server(), f.n.Replica.Current(), update)
 }
 
-// read reads the manifest. Other calls use the result, so it does not end with the present one. Nor does it end with the
-// mixer, since a server that is stopping still gets calls.
+// read reads the manifest with a context of its own. Other calls share the result, so it must not end with the current call. Nor
+// may it end with the mixer, since a server that is stopping still gets calls.
 func (f *Fence) read() {
 	ctx, cancel := context.WithTimeout(context.Background(), fenceLimit)
 	defer cancel()
@@ -72,8 +72,8 @@ func (f *Fence) read() {
 	f.latest, f.known = record.Manifest, true
 }
 
-// Needless reports whether the server has checked the manifest in its present session. Every later clear or load then
-// waits for it.
+// Needless reports whether Check can be skipped, because the server has read the manifest in its current session. Every later
+// clear or load then waits for this server.
 func (f *Fence) Needless() bool {
 	session := f.n.coordinator.Session()
 	return session.Valid && f.n.Status.State().Confirmed == session.ID

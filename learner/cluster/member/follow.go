@@ -69,7 +69,7 @@ func (f *follower) Run() {
 	}
 }
 
-// pass takes the lock and makes a pass, which begins with Follow or Enter.
+// pass takes the lock and runs one pass over the manifest. begin is membership.Follow or membership.Enter.
 func (f *follower) pass(ctx context.Context, begin membership.Kind) error {
 	if err := f.lock.LockContext(ctx); err != nil {
 		return err
@@ -116,7 +116,6 @@ func (f *follower) execute(ctx context.Context, begin membership.Kind) (err erro
 	return next.Err
 }
 
-// step applies an event of a pass.
 func (f *follower) step(e membership.Event) membership.Ready {
 	e.Self, e.Own = f.Member.Server(), f.Replica.Current()
 	r := f.Status.Step(e).Ready
@@ -126,7 +125,7 @@ func (f *follower) step(e membership.Event) membership.Ready {
 	return r
 }
 
-// read reads the manifest. With advance, it moves that to the epoch of this server's model.
+// read reads the manifest. With advance, it also moves the manifest to the epoch of this server's model.
 func (f *follower) read(ctx context.Context, advance bool) (manifest.Record, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestLimit)
 	defer cancel()
@@ -142,8 +141,8 @@ func (f *follower) read(ctx context.Context, advance bool) (manifest.Record, err
 	})
 }
 
-// switchTo replaces the model by the first one of an epoch, which is empty unless it is staged. It
-// applies the event Switched before another diff can be put.
+// switchTo replaces the model by the initial model of epoch: first, or an empty one if first is nil. It applies the event
+// Switched before another MIX result can be applied.
 func (f *follower) switchTo(ctx context.Context, epoch manifest.Epoch, first *staged, r membership.Ready) (membership.Ready, error) {
 	if f.Quiesce != nil {
 		f.Quiesce(ctx)
@@ -184,16 +183,16 @@ func (f *follower) empty(ctx context.Context, epoch manifest.Epoch) error {
 	return f.Preserve(empty)
 }
 
-// briefEpoch is the length up to which an epoch may be one of several that a single command begins.
+// briefEpoch is the longest duration of an epoch that may be just one of several that a single command begins.
 const briefEpoch = 10 * time.Minute
 
-// transient reports whether the epoch that ends was brief, and has no update of this server. jubactl
-// calls load on one server after the other, and the model from before that must stay set aside.
+// transient reports whether the ending epoch was brief, and has no update of this server. jubactl calls load on one server after
+// the other, and the model from before the first load must stay set aside.
 func (f *follower) transient(ending, next uint64) bool {
 	return f.Disk != nil && next-ending < uint64(briefEpoch.Microseconds()) && !f.Disk.Updated()
 }
 
-// ifLegacy calls do if there is no manifest, and keeps one from being followed meanwhile.
+// ifLegacy calls do if the cluster has no manifest, and reports whether it did. No pass runs meanwhile.
 func (f *follower) ifLegacy(do func() error) (done bool, err error) {
 	if !f.Member.Cached().Legacy {
 		return false, nil

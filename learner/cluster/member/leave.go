@@ -42,7 +42,7 @@ func (c *committer) leave(ctx context.Context, self manifest.Server) error {
 	}
 	waiting, stop := c.Master.Answering(ctx)
 	defer stop()
-	if c.Life.State().Phase != lifecycle.Leaving { // Drain may have found no other server
+	if c.Life.State().Phase != lifecycle.Leaving { // Drain has not finished the updates, as when it found no other server
 		others, err := c.others(waiting)
 		if err != nil || len(others) == 0 {
 			return errors.Join(err, membership.ErrOnlyDisk)
@@ -89,8 +89,8 @@ func (c *committer) tryLeave(ctx context.Context, self manifest.Server) error {
 	})
 }
 
-// left returns nil if this server, which is not in the roster, has left it in an attempt whose answer
-// was lost. It may also have been forgotten.
+// left is called when this server is no longer in the roster. It returns nil if the server left in an attempt whose reply was
+// lost, and ErrRemoved if it was dropped before its updates were committed.
 func (c *committer) left(now manifest.Manifest) error {
 	if c.Disk != nil && !c.committed(now) {
 		return membership.ErrRemoved

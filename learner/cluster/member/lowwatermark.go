@@ -15,7 +15,7 @@ import (
 type LowWaterMarkOptions struct {
 	Period     time.Duration // the shortest time between two raises by this server; 0 means a minute
 	AcceptLoss bool          // see mix.Settings
-	Config     string        // that a record without a manifest names
+	Config     string        // the configuration to store in a legacy record
 }
 
 // LowWaterMark decides for a master which models it may use, and moves the low-water mark.
@@ -25,7 +25,7 @@ type LowWaterMark struct {
 
 	// Guarded by the master lock.
 	raised   time.Time // when this server changed the low-water mark last
-	accepted bool      // it has accepted a loss, which it does only once
+	accepted bool      // whether this server has accepted a loss, which it does only once
 }
 
 // Reading is one reading of the cluster's record.
@@ -34,11 +34,11 @@ type Reading struct {
 	record manifest.Record
 }
 
-// recorded reports whether this server uses the cluster's record. One that keeps no changes cannot
-// know which are missing, unless there are epochs.
+// recorded reports whether this server uses the cluster's record. Without a journal, it cannot know which changes a model lacks,
+// so it only uses the record for epochs.
 func (f *LowWaterMark) recorded() bool { return f.n.Disk != nil || f.n.Member.Epochs }
 
-// Read reads the record, and chooses the rules for it.
+// Read reads the cluster's record, and chooses the membership.Admission that applies to it.
 func (f *LowWaterMark) Read(ctx context.Context) (r Reading, err error) {
 	n := f.n
 	r.record.Legacy, r.Admission = true, membership.Unmanaged{}
@@ -71,8 +71,8 @@ func (f *LowWaterMark) write(ctx context.Context, r Reading, next *manifest.Mani
 	return f.n.Member.Replace(ctx, r.record, *next)
 }
 
-// Raise lets servers delete the records of changes that all have on disk. They sent these diffs after
-// the reading.
+// Raise raises the low-water mark to the changes that all senders of diffs have in checkpoints, so that servers can delete their
+// journal records. The diffs must have been made after the reading r.
 func (f *LowWaterMark) Raise(ctx context.Context, r Reading, diffs []changes.Diff) {
 	if f.n.Disk == nil || time.Since(f.raised) < cmp.Or(f.options.Period, time.Minute) {
 		return
@@ -81,7 +81,7 @@ func (f *LowWaterMark) Raise(ctx context.Context, r Reading, diffs []changes.Dif
 	if next != nil {
 		f.raised = time.Now()
 	}
-	if err := f.write(ctx, r, next); err != nil && !manifest.Conflict(err) { // the next attempt is as good
+	if err := f.write(ctx, r, next); err != nil && !manifest.Conflict(err) { // after a conflict, a later attempt will do
 		f.n.log.Warn("servers cannot delete old changes yet: " + err.Error())
 	}
 }
@@ -116,8 +116,8 @@ func (f *LowWaterMark) Lower(ctx context.Context) error {
 	return err
 }
 
-// Adopt returns nil if this server may now replace its model by another one. It has set the present
-// one aside if that is necessary. The caller holds the mixer's Exchange.
+// Adopt returns nil if this server may now replace its model by other. It first sets the current model aside if necessary. The
+// caller must hold the mixer's Exchange.
 func (f *LowWaterMark) Adopt(ctx context.Context, other *changes.ModelVersion) error {
 	for {
 		r, err := f.Read(ctx)
@@ -129,7 +129,8 @@ func (f *LowWaterMark) Adopt(ctx context.Context, other *changes.ModelVersion) e
 			return err
 		}
 		if err = f.write(ctx, r, a.Write); err == nil && a.Aside {
-			_, _ = f.n.setAside(ctx, retention(a.Forever), true, "the cluster's model lacks changes that this server has received") // which logs
+			// setAside logs its error.
+			_, _ = f.n.setAside(ctx, retention(a.Forever), true, "the cluster's model lacks changes that this server has received")
 		}
 		if !manifest.Conflict(err) {
 			return err
@@ -157,7 +158,7 @@ func retention(forever bool) replica.Retention {
 	return replica.Previous
 }
 
-// setAside keeps the model, which is about to be replaced for a reason.
+// setAside keeps a copy of the model that is about to be replaced, and logs the reason.
 func (n *base) setAside(ctx context.Context, keep replica.Retention, unexpected bool, reason string) (replica.Aside, error) {
 	aside, err := replica.SwitcherOf(n.Journal).Retire(ctx, keep)
 	switch dir := aside.Dir; {

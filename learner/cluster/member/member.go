@@ -1,9 +1,8 @@
 // Package member executes the rules of package membership for one server.
 //
-// Member owns the server's identity, which is that of its state directory, and its copy of the
-// cluster's manifest. Every manifest that the server reads or writes passes through it, and is cached
-// on disk before the server acts on it. Status owns the state machine, Floor admits models for a
-// master, and a Protocol follows the manifest, begins epochs and makes commits.
+// Member owns the server's identity, which is that of its state directory, and its copy of the cluster's manifest. Every manifest
+// that the server reads or writes passes through it, and is cached on disk before the server acts on it. Status owns the state
+// machine, LowWaterMark admits models for a master, and a Protocol follows the manifest, begins epochs and makes commits.
 package member
 
 import (
@@ -29,7 +28,7 @@ import (
 // Options describe a server.
 type Options struct {
 	Store    manifest.Store
-	Hosts    string // of the coordination service
+	Hosts    string // the hosts of the coordination service
 	Identity coord.Identity
 	Machine  string // see manifest.Server
 	// Epochs is set if the server supports manifests. Otherwise, it has no id and only uses
@@ -42,22 +41,22 @@ type Options struct {
 	// Now is the wall clock, by which epochs are numbered. If it is nil, time.Now is used.
 	Now func() time.Time
 
-	// BestEffort is set if the server has a directory of its agent instead of Dir. That ends with the server, so
-	// the cluster must not rely on it: the server neither obeys nor moves the low-water mark.
+	// BestEffort is set if the server uses a temporary directory of its agent instead of Dir. That directory ends with the
+	// server, so the cluster must not rely on it: the server neither obeys nor moves the low-water mark.
 	BestEffort bool
 }
 
 // Member is a server in its cluster. Its methods may be called concurrently.
 type Member struct {
 	Options
-	Writes *stall.Tracker // to the state directory
+	Writes *stall.Tracker // tracks the writes to the state directory
 
-	access wait.Mutex // held while the record is read or written, so that the copy never goes back
+	access wait.Mutex // held while the record is read or written, so that the cache never moves backward
 
 	writing sync.Mutex // held while the card is written; taken before mu
-	saved   card       // on disk; guarded by writing
+	saved   card       // the card as it is on disk; guarded by writing
 
-	placement atomic.Pointer[manifest.Placement] // of the card's manifest
+	placement atomic.Pointer[manifest.Placement] // built from the card's manifest
 
 	mu       sync.Mutex
 	changed  chan struct{} // closed when placement is replaced
@@ -87,7 +86,7 @@ func (m *Member) newCard(service string) card {
 	return c
 }
 
-// Server returns the server as it registers.
+// Server returns this server's registration.
 func (m *Member) Server() manifest.Server {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -124,8 +123,8 @@ func (m *Member) Serving() bool {
 	return m.card.serving()
 }
 
-// Read returns the present manifest. If the coordination service has gone back in time, it first
-// stores what the cached one knows better.
+// Read returns the current manifest. If the coordination service has lost writes, as by a restore, Read first repairs the
+// manifest from the cached copy.
 func (m *Member) Read(ctx context.Context) (manifest.Record, error) {
 	if err := m.access.LockContext(ctx); err != nil {
 		return manifest.Record{}, err

@@ -8,8 +8,8 @@ import (
 	"github.com/jubatus/jubatus-go/learner/replica"
 )
 
-// Protocol is how a server takes part in changes of its whole cluster. Methods with the argument alone
-// call that while there is no manifest.
+// Protocol is how a server takes part in changes of its whole cluster. While the cluster has no manifest, methods with the
+// parameter alone just call that function.
 type Protocol interface {
 	// Enter brings the restored model into the present epoch. It is called before the server
 	// registers, while the configuration is locked.
@@ -30,11 +30,11 @@ type Protocol interface {
 
 	// CommitDue reports whether the manifest asks for a commit that this server should try now.
 	CommitDue() bool
-	// Commit tries that. The server is the master.
+	// Commit attempts that commit, and logs a failure. The caller must hold the master lock.
 	Commit(ctx context.Context)
 	// Broadcast executes a call on all members, in a commit, and returns its result on this server.
 	Broadcast(ctx context.Context, c engine.Change) ([]byte, error)
-	// Executed reports the outcomes of the calls that the result with a name has carried.
+	// Executed reports the outcomes of the broadcast calls that the named MIX result has carried.
 	Executed(name uint64, outcomes []replica.Outcome)
 	// Leave removes the server from the roster after its last MIX, if that loses nothing, and logs the
 	// outcome. obstacle is why the server's disk is needed in any case, or nil.

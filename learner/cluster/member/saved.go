@@ -22,7 +22,7 @@ type savedFiles struct {
 	*base
 	follower *follower
 
-	recording *wait.Mutex // so that the record has the last of concurrent saves
+	recording *wait.Mutex // serializes records, so that the last of concurrent saves wins
 }
 
 func (s savedFiles) store() saverecord.Store { return saverecord.Store(s.Member.Store) }
@@ -56,7 +56,7 @@ func (s savedFiles) save(ctx context.Context, id string, number uint64, write fu
 	return path, nil
 }
 
-// record completes a call that has written the file at a path, and adds it to the record.
+// record fills in the rest of call, which has written the file at path, and adds it to the record of saves.
 func (s savedFiles) record(ctx context.Context, id, path string, call saverecord.Call) error {
 	if !s.coordinator.Session().Valid {
 		return coord.ErrNoSession
@@ -85,10 +85,9 @@ type staging struct {
 	failures map[string]error // of the plan's holders, by their ids
 }
 
-// files returns the number of staged files.
 func (s staging) files() int { return len(s.plan.Holders) - len(s.failures) }
 
-// check returns an error unless the staged files of some servers make the whole save.
+// check returns an error unless the files that the registered servers have staged make up the whole save.
 func (s staging) check(registered manifest.Servers) error {
 	return s.plan.Check(func(id string) error {
 		if !registered.Has(id) {
@@ -137,8 +136,8 @@ func (s savedFiles) stageLatest(ctx context.Context, marker uint64, id string, r
 	return staged, nil
 }
 
-// ownError returns the error that a standalone server would have returned, if the load fails for the same reason.
-// Otherwise it returns err, which is that of Plan.Check.
+// ownError returns the error that a standalone server would have returned, if the load fails for the same reason. Otherwise it
+// returns err, the result of Plan.Check.
 func ownError(err error, load saverecord.Load, staged staging) error {
 	own := load.Holders[0]
 	noFiles := !slices.ContainsFunc(load.Holders, func(h saverecord.Holder) bool { return h.File != saverecord.File{} })
@@ -158,7 +157,7 @@ func ownError(err error, load saverecord.Load, staged staging) error {
 func (s savedFiles) survey(ctx context.Context, call Caller, id string, relayed bool) (load saverecord.Load, err error) {
 	own := saverecord.Holder{Server: s.Member.Server()}
 	own.File, own.Err = s.offer(ctx, id)
-	if !relayed && s.hasBrokenFile(id, own) { // the client may have put it there, and must not get another model instead
+	if !relayed && s.hasBrokenFile(id, own) { // the client may have put the broken file there, and must not get another model
 		return load, own.Err
 	}
 
@@ -173,7 +172,7 @@ func (s savedFiles) survey(ctx context.Context, call Caller, id string, relayed 
 		load.Holders = append(load.Holders, h)
 	}
 
-	// The record comes last, because a server writes its file before it records that.
+	// Read the record last, because a server writes its file before it records it.
 	ctx, cancel := context.WithTimeout(ctx, requestLimit)
 	defer cancel()
 	load.Save, err = s.store().Latest(ctx, id)
@@ -186,8 +185,8 @@ func (s savedFiles) hasBrokenFile(id string, own saverecord.Holder) bool {
 	return err == nil && own.Err != nil && exists(path)
 }
 
-// offer returns this server's file with an id. But if that file is left over from an earlier save, it prefers one of the latest save in the same
-// folder. Promotions cause that, because the ports of a model alternate.
+// offer returns this server's file for the save id. If that file is left over from an earlier save, it prefers a file of the
+// latest save in the same folder. Promotions leave such files, because the ports of a model alternate.
 func (s savedFiles) offer(ctx context.Context, id string) (saverecord.File, error) {
 	path, err := s.Find(id)
 	if err != nil {
@@ -213,7 +212,7 @@ func (s savedFiles) offer(ctx context.Context, id string) (saverecord.File, erro
 	return own, nil
 }
 
-// beside returns the path that a file has in the folder of another path.
+// beside returns the path that f has in the folder of path.
 func beside(path string, f saverecord.File) string {
 	return filepath.Join(filepath.Dir(path), filepath.Base(f.Name))
 }
@@ -269,7 +268,7 @@ func (s savedFiles) stage(ctx context.Context, r stageRequest, whole bool) error
 	if err != nil {
 		return err
 	}
-	if r.File.Name != filepath.Base(path) { // offer has preferred it
+	if r.File.Name != filepath.Base(path) { // offer has chosen another file in the folder
 		path = beside(path, r.File)
 	}
 

@@ -25,24 +25,24 @@ type Server struct {
 	Member  *Member
 	Life    *lifecycle.Lifecycle
 	Config  string                   // the text of the configuration
-	Fits    func(config string) bool // whether models with another configuration fit
+	Fits    func(config string) bool // reports whether a model with another configuration fits this server
 	Divided bool                     // as in service.Service
-	// Ring has the paths of the server's entries in the ring, if it enters that only when it serves.
+	// Ring has the paths of the server's ring nodes, if it creates them only once it serves.
 	Ring []string
 	// Quiesce is set if the manifest assigns keys to the server, which then waits for the event
 	// Collected. It waits until nothing that was begun under an earlier manifest changes the model.
 	Quiesce func(ctx context.Context)
 	// Find returns the path of the model that was saved with an id.
 	Find func(id string) (path string, err error)
-	// Unpack checks and decodes a model. commit replaces the present one, which is locked.
+	// Unpack checks and decodes a model. commit replaces the current model, and must be called with the model's lock held.
 	Unpack func(f *modelfile.File, source string) (commit func(), err error)
-	// ConfigFor returns the configuration that the server has after it has loaded a model with another.
+	// ConfigFor returns the configuration that the server has after it loads a model with the configuration learned.
 	ConfigFor func(learned string) string
-	// Scratch returns a second engine with the model of a file. It returns nil if a server's model can differ from that of
-	// the file after it has loaded that. It may be nil itself.
+	// Scratch returns a second engine with the model in f, or nil if loading f into the server could give a different model. The
+	// field may be nil.
 	Scratch func(f *modelfile.File) (engine.Engine, error)
-	// Keep returns when the model of an epoch is kept as a version, if it has versions. It is called before the method
-	// clear ends the epoch, and after load has. cause is the method.
+	// Keep archives the model of an epoch as a version, if the model keeps versions. It is called before the method clear ends
+	// the epoch, and after the method load has ended it. cause is the method's name.
 	Keep func(ctx context.Context, cause string, epoch uint64)
 	// Retired is called when the model is set aside, before it is replaced. Previous then returns a model file of it, given
 	// its epoch. Both may be nil.
@@ -50,7 +50,7 @@ type Server struct {
 	Previous func(ctx context.Context, epoch uint64) (content []byte, release func(), err error)
 	// Preserve calls a function that empties the model, and keeps the predictions that wait for labels. It may be nil.
 	Preserve func(empty func() error) error
-	// Watched makes the mixer's calls to other servers. It may be nil.
+	// Watched wraps the mixer's calls to other servers. It may be nil.
 	Watched Watcher
 
 	Protocol     Protocol
@@ -60,7 +60,7 @@ type Server struct {
 
 	Staging atomic.Bool // whether a second model may be in memory
 
-	// ActiveEpoch asks an active server for the epoch of its model, and returns 0 if none says it. The linear mixer sets it.
+	// ActiveEpoch asks an active server for the epoch of its model, and returns 0 if none reports it. The linear mixer sets it.
 	ActiveEpoch func(ctx context.Context) uint64
 }
 
@@ -91,11 +91,11 @@ type Mixer struct {
 	Disk     Disk // nil without a state directory
 
 	Running       func() bool
-	Changed       func(mix bool) // is called after the state has changed; mix as in membership.Ready
+	Changed       func(mix bool) // called after the state has changed; mix is as in membership.Ready
 	FinishUpdates func(ctx context.Context)
 
-	// Exchange keeps diffs from being read or put. While it is held, Settle makes all of a locked model
-	// common to the servers, and Reset forgets what a replaced model had not shared.
+	// Exchange keeps diffs from being made or applied. While it is held, Settle marks everything in the locked model as shared,
+	// and Reset forgets what a replaced model had not shared.
 	Exchange sync.Locker
 	Settle   func() error
 	Reset    func()
@@ -103,7 +103,7 @@ type Mixer struct {
 	SettleScratch func(engine.Engine) error
 
 	Master Master
-	// Mix makes a MIX whose result seal completes, and CatchUp copies a model. The server is the master.
+	// Mix leads a round of MIX, and calls seal to complete its result. CatchUp copies a peer's model. Both need the master lock.
 	Mix     func(ctx context.Context, seal func(Round) []engine.Change) (Round, error)
 	CatchUp func(ctx context.Context) error
 
@@ -114,8 +114,8 @@ type Mixer struct {
 
 // Master runs functions while the server holds the cluster's master lock.
 type Master interface {
-	// Try waits for the lock until waiting is done, and runs do until working is done. It returns nil
-	// early if that is not needed, or no longer because another master has done it.
+	// Try waits for the lock until waiting is done, and then runs do with the context working. It returns nil early once needed
+	// is false, as when another master has done the work.
 	Try(waiting, working context.Context, needed func() bool, do func(context.Context) error) error
 	// Lead is like Try, but also waits for servers that are registering again.
 	Lead(ctx context.Context, do func(context.Context) error) error
@@ -128,14 +128,14 @@ type Caller func(ctx context.Context, addr, method string, argument []byte) ([]b
 
 // Round is what the master knows of a MIX.
 type Round struct {
-	Reading                  // from before it
-	Nodes   []coord.Identity // that take part
-	From    []coord.Identity // whose diffs are in the result
-	Result  *changes.Result  // nil if no diff was described
+	Reading                  // the cluster's record, as read before the MIX
+	Nodes   []coord.Identity // the servers that take part
+	From    []coord.Identity // the servers whose diffs are in the result
+	Result  *changes.Result  // nil if no diff had a model version
 }
 
-// The pauses before a server retries what other servers have prevented, or what has failed, and how
-// long it waits for the coordination service.
+// The delays before a retry after a conflict with other servers and after a failure, and the timeout of a request to the
+// coordination service.
 const (
 	othersPause  = 50 * time.Millisecond
 	failurePause = 500 * time.Millisecond
@@ -150,7 +150,7 @@ type base struct {
 	coordinator coord.Coordinator
 }
 
-// Attach completes a server that has the linear mixer.
+// Attach gives the server its linear mixer, and sets Protocol, Status, LowWaterMark and Fence.
 func (s *Server) Attach(m Mixer, mark LowWaterMarkOptions) {
 	n := &base{s, m, s.Member.Log, s.Member.Store.Coordinator}
 	s.Protocol, s.Status, s.LowWaterMark = Unmanaged{}, newStatus(n), &LowWaterMark{n: n, options: mark}
@@ -162,10 +162,9 @@ func (s *Server) Attach(m Mixer, mark LowWaterMarkOptions) {
 	}
 }
 
-// NewName returns a name that no model or marker has.
+// NewName returns a random, nonzero name for a model or a marker.
 func NewName() uint64 { return 1 + rand.Uint64N(1<<63) }
 
-// registered returns the servers that have a session.
 func (n *base) registered(ctx context.Context) (manifest.Servers, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestLimit)
 	defer cancel()

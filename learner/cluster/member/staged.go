@@ -26,7 +26,7 @@ type staged struct {
 	size    int
 	commit  func()
 	at      time.Time
-	settled bool // the file has what Settle makes of the model, so the switch only renames it to a checkpoint
+	settled bool // the file has the model after Settle, so the switch only renames it to a checkpoint
 	resumed bool // an earlier process has staged it
 }
 
@@ -43,14 +43,14 @@ func (f *follower) stagedPath(marker uint64, settled bool) string {
 	return filepath.Join(f.Member.Dir, name+".jubatus")
 }
 
-// stage checks a model and keeps it in place of any other. source is for the log. whole is set unless the epoch will have
-// parts.
+// stage checks a model file and keeps it in place of any other staged model. source is for the log. whole is set unless several
+// servers load parts.
 func (f *follower) stage(ctx context.Context, marker uint64, file *modelfile.File, source string, whole bool) error {
 	if err := f.lock.LockContext(ctx); err != nil {
 		return err
 	}
 	defer f.lock.Unlock()
-	if err := f.execute(ctx, membership.Enter); err != nil { // an epoch may need the other one
+	if err := f.execute(ctx, membership.Enter); err != nil { // the current epoch may still need the earlier staged model
 		return err
 	}
 	f.unstageExcept(f.onlyCopy(ctx))
@@ -84,7 +84,8 @@ func (f *follower) onlyCopy(ctx context.Context) string {
 	return path
 }
 
-// settle returns a file with what Settle makes of another one's model, and whether it could do that before the epoch.
+// settle returns a file with the model of file after Settle. If that cannot be computed before the epoch begins, it returns file
+// itself, and settled is false.
 func (f *follower) settle(ctx context.Context, file *modelfile.File) (_ *modelfile.File, settled bool, err error) {
 	if f.Member.Dir == "" || f.Scratch == nil || !f.keepsRing(ctx) {
 		return file, false, nil
@@ -117,7 +118,7 @@ func (f *follower) write(s *staged, file *modelfile.File) error {
 	if dir == "" {
 		return nil
 	}
-	system, full := file.System, saves.CheckSpace(dir, 2*int64(s.size)) // with its checkpoint
+	system, full := file.System, saves.CheckSpace(dir, 2*int64(s.size)) // room for the file and its checkpoint
 	if s.settled {
 		system = modelfile.System{Time: time.Now().Unix(), Type: system.Type, ID: "checkpoint", Config: f.ConfigFor(system.Config)}
 		full = CheckStaging(dir, s.size)
@@ -170,7 +171,7 @@ func (f *follower) stagedFor(marker uint64) *staged {
 	file, err := modelfile.Read(path)
 	var commit func()
 	if err == nil {
-		file.System.Config = f.ConfigFor(file.System.Config) // the server's own is the epoch's, or one that fits it
+		file.System.Config = f.ConfigFor(file.System.Config) // the server's configuration is the epoch's, or fits it
 		commit, err = f.Unpack(file, path)
 	}
 	if err != nil {
@@ -207,7 +208,7 @@ func (f *follower) load(ctx context.Context, s *staged, epoch manifest.Epoch) (l
 	return loaded
 }
 
-// sweep drops a staged model that has expired. The manifest has just been followed.
+// sweep drops a staged model that has expired. It must be called right after a pass over the manifest.
 func (f *follower) sweep() {
 	f.lock.Lock()
 	defer f.lock.Unlock()

@@ -73,7 +73,7 @@ func (s *Status) publish(now membership.State) (listed <-chan struct{}) {
 	if !now.Listed() {
 		return n.Presence.Drop(active)
 	}
-	if n.Life.State().Phase < lifecycle.Draining { // or it has left the ring
+	if n.Life.State().Phase < lifecycle.Draining { // a draining server has left the ring
 		for _, path := range n.Ring {
 			n.Presence.Keep(path, []byte(self.String()))
 		}

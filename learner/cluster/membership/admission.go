@@ -5,21 +5,21 @@ import (
 	"github.com/jubatus/jubatus-go/coord/records/manifest"
 )
 
-// Admission decides which models a master may use, as of one reading of the cluster's record. Where a
-// method returns a manifest that is not nil, that must replace the record as it was read.
+// Admission decides which models a master may use, given one reading of the cluster's record. If a method returns a non-nil
+// manifest, the caller must store it with a compare-and-swap against that reading.
 type Admission interface {
-	// Check returns nil if servers may use a model, and otherwise ErrEpoch or ErrFloor.
+	// Check returns nil if servers may use a model, and otherwise ErrEpoch or ErrLowWaterMark.
 	Check(v changes.ModelVersion) error
-	// Strict reports whether a MIX needs at least one diff of such a model.
+	// Strict reports whether a MIX needs at least one diff from a model that Check accepts.
 	Strict() bool
-	// LowWaterMark returns what every such model contains.
+	// LowWaterMark returns the changes that every admissible model contains.
 	LowWaterMark() changes.LowWaterMark
 	// Start decides whether a server may use its model although there is no other server.
 	Start(own changes.ModelVersion) (*manifest.Manifest, error)
-	// Adopt decides whether a server may replace its model by another, whose version may be unknown.
-	// Writing the record back keeps masters from raising the low-water mark above that one meanwhile.
+	// Adopt decides whether a server may replace its model by other, which is nil if its version is unknown. Writing the record
+	// back keeps masters from raising the low-water mark above other meanwhile.
 	Adopt(own changes.ModelVersion, joined bool, other *changes.ModelVersion) (Adoption, error)
-	// Raise lets servers delete the changes that all have on disk.
+	// Raise returns the manifest with kept added to its low-water mark, or nil if nothing changes.
 	Raise(kept changes.LowWaterMark) *manifest.Manifest
 }
 
@@ -27,7 +27,7 @@ type Admission interface {
 type Adoption struct {
 	Write   *manifest.Manifest
 	Aside   bool // keep the present model, which has changes that the other lacks
-	Forever bool // and never delete it, because no journal may have these
+	Forever bool // never delete the kept model, because no journal may have those changes
 }
 
 // Managed is the admission of a cluster with a manifest.
@@ -79,13 +79,13 @@ func (a Managed) Raise(kept changes.LowWaterMark) *manifest.Manifest {
 	return raise(a.Manifest, kept)
 }
 
-// Unmanaged is the admission of a cluster without a manifest: with ZooKeeper, or with older processes.
-// Its record is only a low-water mark. The zero value is that of a server without a state directory, which
-// cannot know which changes are missing, and so admits every model and writes nothing.
+// Unmanaged is the admission of a cluster without a manifest: with ZooKeeper, or with older processes. Its record is only a
+// low-water mark. The zero value is for a server without a state directory, which cannot know which changes are missing, and so
+// admits every model and writes nothing.
 type Unmanaged struct {
 	Record manifest.Manifest
 	Disk   bool
-	Config string // the server's, which it records with every write
+	Config string // the server's configuration, which every write records
 }
 
 // Check implements Admission.
@@ -96,7 +96,7 @@ func (a Unmanaged) Check(v changes.ModelVersion) error {
 	return nil
 }
 
-// Strict implements Admission. Servers of the original do not describe their diffs.
+// Strict implements Admission. The diffs of the original's servers have no model version.
 func (Unmanaged) Strict() bool { return false }
 
 // LowWaterMark implements Admission.

@@ -10,9 +10,9 @@ import (
 	"github.com/jubatus/jubatus-go/coord/records/manifest"
 )
 
-// Belongs reports whether a server that has cached a manifest from the service with the id origin is of
-// the cluster with the manifest now, in a service. A manifest that has replaced a legacy record, for
-// example after a restore, has the service's id, until a member rebuilds it with the earlier id.
+// Belongs reports whether a server is from the cluster whose manifest is now. The server has cached its manifest from the
+// coordination service with the id origin, and service is the current id. A manifest that has replaced a legacy record, as after
+// a restore, has the service's id until a member rebuilds it with the earlier id.
 func Belongs(cached manifest.Manifest, origin string, now manifest.Manifest, service string) bool {
 	if now.Legacy || now.Cluster == service || now.Restored > 0 && cached.Cluster == service {
 		return origin == service || !now.Legacy && cached.Cluster == now.Cluster
@@ -20,8 +20,8 @@ func Belongs(cached manifest.Manifest, origin string, now manifest.Manifest, ser
 	return cached.Cluster == now.Cluster
 }
 
-// Reconcile compares the manifest in a service with a server's cached one. If the service has gone back
-// in time, behind is set, and next must be stored.
+// Reconcile compares the stored manifest now with a server's cached one. If the coordination service has lost writes, behind is
+// set, and the caller must store next.
 func Reconcile(now, cached manifest.Manifest, service string) (next manifest.Manifest, behind bool, err error) {
 	if !cached.Legacy && !now.Legacy && !Belongs(cached, service, now, service) {
 		return now, false, ErrForeign
@@ -44,7 +44,7 @@ func Enroll(now manifest.Manifest, registered manifest.Servers, c Candidate) (ma
 		return now, ErrEpoch
 	}
 	if slices.ContainsFunc(registered, func(s manifest.Server) bool { return s.ID == c.ID && s.Member() == now.Roster[s.ID] }) {
-		return now, nil // if that is an earlier process with another address, its session will end
+		return now, nil // if that entry is an earlier process at another address, its session will end
 	}
 	now.Uncommitted = now.Uncommitted || c.Imported && !now.Has(c.ID)
 	return now.Admit(c.Server, registered), nil
@@ -67,7 +67,7 @@ func Upgrade(legacy manifest.Manifest, registered manifest.Servers, actives []co
 	return next
 }
 
-// Configure records the configuration of a starting server. One that does not fit begins an epoch.
+// Configure records the configuration of a starting server. A configuration that does not fit the model begins a new epoch.
 func Configure(now manifest.Manifest, config string, fits func(other string) bool, at time.Time) manifest.Manifest {
 	switch {
 	case now.Legacy || now.Epoch.Config == config:
@@ -79,8 +79,8 @@ func Configure(now manifest.Manifest, config string, fits func(other string) boo
 	return now
 }
 
-// AdvanceEpoch moves a manifest to the epoch of a server's model. The server that made the manifest had
-// missed a clear or a load of release e1f43a6.
+// AdvanceEpoch moves a manifest to the epoch of the model own. That is needed if the server that created the manifest had missed
+// a clear or a load from before there was a manifest.
 func AdvanceEpoch(now manifest.Manifest, registered manifest.Servers, own changes.ModelVersion, config string, at time.Time) manifest.Manifest {
 	if now.Epoch.Number < own.Epoch {
 		now = now.Begin(manifest.Epoch{Cause: "upgrade", Config: config}, true, registered, at)
@@ -101,8 +101,8 @@ type Replacement struct {
 	At     time.Time
 }
 
-// Begin begins the epoch. Proxies send clear and load to all servers, so it changes nothing if another
-// call has begun one that is as good.
+// Begin begins the epoch. Proxies send clear and load to all servers, so it changes nothing if another call has already begun an
+// equivalent epoch.
 func (r Replacement) Begin(now manifest.Manifest, registered manifest.Servers) (manifest.Manifest, error) {
 	switch {
 	case now.Epoch.Marker == r.Epoch.Marker && (r.Epoch.Marker != 0 || now.Epoch.Number != r.Before):
@@ -119,11 +119,11 @@ func (r Replacement) Begin(now manifest.Manifest, registered manifest.Servers) (
 	return now.Begin(r.Epoch, r.Disk, registered, r.At), nil
 }
 
-// IsLateLoad reports whether a call of load that a proxy has sent to all servers needs no epoch, because another server
-// has begun one just before it arrived. A second epoch would displace the replaced model before that is a version.
+// IsLateLoad reports whether a call of load that a proxy has sent to all servers needs no epoch, because another server has begun
+// one just before it arrived. A second epoch would displace the replaced model before it is archived as a version.
 //
-// handled is the epoch in which this server has last handled such a call. The server that has begun the present epoch
-// has handled one in it, so a client that repeats the call gets another load from that server.
+// handled is the epoch in which this server has last handled such a call. The server that has begun the current epoch has handled
+// one in it, so a client that retries the call gets another load from that server.
 func IsLateLoad(present manifest.Epoch, cause string, handled uint64, now time.Time) bool {
 	const longestDelay = 2 * time.Second
 	recent := now.Sub(present.Began()).Abs() < longestDelay
@@ -141,8 +141,8 @@ func Fenced(now manifest.Manifest, self manifest.Server, own changes.ModelVersio
 	return nil
 }
 
-// Awaited returns the servers for which a replacement still waits before it answers: those of the
-// waiting ones that have neither entered the epoch nor lost their sessions.
+// Awaited returns the servers in waiting that have neither entered the epoch nor lost their sessions. A clear or a load waits for
+// them before it answers.
 func Awaited(waiting, entered, registered manifest.Servers) manifest.Servers {
 	return slices.DeleteFunc(slices.Clone(waiting), func(s manifest.Server) bool {
 		return slices.Contains(entered, s) || !slices.Contains(registered, s)
@@ -157,8 +157,8 @@ type Commit struct {
 	From     []coord.Identity // the servers whose diffs are in the result
 	Result   changes.VersionVector
 	Leave    bool // the master removes itself from the roster
-	// Redundant is set if the result carries no calls, and the low-water mark demands all updates of the master
-	// already. Leaving then need not make the disks of servers useless that have left earlier.
+	// Redundant is set if the result carries no calls, and the low-water mark already demands all updates of the master. Leaving
+	// then need not raise the mark, which would make the disks of servers that left earlier useless.
 	Redundant bool
 }
 

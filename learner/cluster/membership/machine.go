@@ -26,14 +26,14 @@ const (
 	Started           Kind = "started"         // the mixer runs
 	SessionChanged    Kind = "session-changed" // the session was lost, or is another one
 	Accepted          Kind = "accepted"        // the result of a round fits the model
-	Rejected          Kind = "rejected"        // it does not
+	Rejected          Kind = "rejected"        // the result of a round does not fit the model
 	Damaged           Kind = "damaged"         // the model has changed only in part
 	Copying           Kind = "copying"         // another server's model is replacing it
-	Copied            Kind = "copied"          // that is complete, with this server's changes replayed
+	Copied            Kind = "copied"          // the copy is complete, and this server's changes are replayed
 	Alone             Kind = "alone"           // there is no other server, and the model is admissible
 	BelowLowWaterMark Kind = "below-floor"     // no running server has an admissible model
 	Collected         Kind = "collected"       // the server has the data of its keys
-	Drain             Kind = "drain"           // it is about to stop
+	Drain             Kind = "drain"           // the server is about to stop
 )
 
 // The events of a pass over the manifest, all with Self and Own. Follow or Enter begins a pass, and
@@ -52,17 +52,17 @@ const (
 // Event is something that has happened to a server.
 type Event struct {
 	Kind    Kind
-	Session coord.Session // the present one, with every kind
+	Session coord.Session // the current session; set for every kind
 
 	Self       manifest.Server
 	Own        changes.ModelVersion // the version of the server's model
 	Registered manifest.Servers
 	Manifest   manifest.Manifest
 	Fits       bool // the server's configuration fits the manifest's
-	Trusted    bool // a later epoch than the manifest's is from before there was a manifest
+	Trusted    bool // the model may have a later epoch than the manifest; see member.Member.Trusted
 	Staged     bool // the epoch's first model was found, or loaded
-	Resumed    bool // an earlier process has staged it
-	// Delayed is set with Accepted if the round may be from before the present session. Others may then have followed it.
+	Resumed    bool // an earlier process has staged that model
+	// Delayed is set with Accepted if the round may be from before the current session. The server may have missed later rounds.
 	Delayed bool
 }
 
@@ -74,10 +74,10 @@ const (
 	Done         Action = ""
 	ReadRegistry Action = "read-registry"
 	ReadManifest Action = "read-manifest"
-	Advance      Action = "advance" // the manifest to the server's epoch, with AdvanceEpoch
-	Search       Action = "search"  // for the staged model of the epoch
-	Switch       Action = "switch"  // to the staged model or else, with NewEpoch, an empty one
-	Admit        Action = "admit"   // the server, with Enroll
+	Advance      Action = "advance" // move the manifest to the server's epoch, with AdvanceEpoch
+	Search       Action = "search"  // look for the epoch's staged model
+	Switch       Action = "switch"  // switch to the staged model or else, with NewEpoch, to an empty one
+	Admit        Action = "admit"   // add the server to the roster, with Enroll
 )
 
 // Ready is what a server must do after an event.
@@ -95,21 +95,21 @@ type Ready struct {
 
 // Options describe a server.
 type Options struct {
-	Epochs bool // it supports manifests
-	Disk   bool // it has a state directory
-	Keys   bool // the manifest assigns keys to it
+	Epochs bool // the server supports manifests
+	Disk   bool // the server has a state directory
+	Keys   bool // the manifest assigns keys to the server
 }
 
-// Machine is the membership of one server. A copy is independent of its original.
+// Machine is the state machine of one server's membership. A copy is independent of its original.
 type Machine struct {
 	options Options
 	state   State
 	started bool
-	session string // the last one since the start
+	session string // the id of the latest session since the start
 
 	pass struct {
-		full     bool   // it also admits and confirms the server
-		session  string // at its beginning
+		full     bool   // whether the pass also admits and confirms the server
+		session  string // the session in which the pass began
 		manifest manifest.Manifest
 	}
 }
@@ -167,7 +167,6 @@ func (m *Machine) Step(e Event) Ready {
 	return r
 }
 
-// follow applies an event of a pass.
 func (m *Machine) follow(e Event) Ready {
 	s, p := &m.state, &m.pass
 	switch e.Kind {
@@ -177,7 +176,7 @@ func (m *Machine) follow(e Event) Ready {
 		}
 		return Ready{Do: ReadManifest}
 	case RegistryRead:
-		// A server that begins an epoch after this will find this one, and wait for it.
+		// Once this server is registered, any server that begins an epoch will find it, and wait for it.
 		if !slices.Contains(e.Registered, e.Self) {
 			return Ready{Err: ErrUnregistered}
 		}
@@ -225,7 +224,7 @@ func (m *Machine) compare(e Event) Ready {
 	return m.switchEpoch(e)
 }
 
-// switchEpoch has the model replaced by the first one of the manifest's epoch, unless it is that.
+// switchEpoch asks for a switch to the initial model of the manifest's epoch, unless the server already has that epoch's model.
 func (m *Machine) switchEpoch(e Event) Ready {
 	now := m.pass.manifest
 	entered := e.Own.Epoch == now.Epoch.Number
@@ -246,7 +245,7 @@ func (m *Machine) entered(e Event) Ready {
 	return r
 }
 
-// enroll has a server with a current model added to the roster.
+// enroll asks for a server with a current model to be added to the roster, if necessary.
 func (m *Machine) enroll(e Event) Ready {
 	switch s, now := m.state, m.pass.manifest; {
 	case !m.pass.full:

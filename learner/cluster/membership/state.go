@@ -12,17 +12,17 @@ type State struct {
 	// Joined is set once the server has had the cluster's model or was its first server. Until then it is
 	// never current, even if it accepts a diff, because parts of a model without a version accept every diff.
 	Joined      bool
-	Current     bool   // its model is the cluster's latest; otherwise, it must copy one
-	Missed      bool   // it has lost a session, and perhaps MIXes
-	Inherited   bool   // its model is from disk or another server, and may have changes that no journal has
-	Admitted    bool   // it is in the roster, or there is none
-	Confirmed   string // the session in which it has last read the manifest while it was registered
-	Unconfirmed bool   // it has another session than that
-	Switching   bool   // it is entering another epoch
-	Collecting  bool   // it does not have the data of its keys yet
-	Draining    bool   // it must not become active again
+	Current     bool   // the server's model is the cluster's latest; otherwise, it must copy one
+	Missed      bool   // the server has lost a session, and may have missed rounds of MIX
+	Inherited   bool   // the model is from disk or a peer, and may have changes that no journal has
+	Admitted    bool   // the server is in the roster, or the cluster has no roster
+	Confirmed   string // the session in which the server last read the manifest while registered
+	Unconfirmed bool   // the current session differs from Confirmed
+	Switching   bool   // the server is entering another epoch
+	Collecting  bool   // the server does not have the data of its keys yet
+	Draining    bool   // the server is stopping, and must not become active again
 	Stuck       bool   // no running server has an admissible model
-	Barred      error  // why its model must not even take part in a MIX
+	Barred      error  // why the model must not even take part in a MIX, or nil
 }
 
 // The reasons for which a server refuses calls, or a step of the protocol fails.

@@ -19,7 +19,7 @@ import (
 const (
 	// silence is the time without a message after which a holder asks what has become of a mirror's owner.
 	silence = callLimit + 2*period
-	// reviewPeriod is how often it does that.
+	// reviewPeriod is how often a holder checks its mirrors for silent owners.
 	reviewPeriod = time.Second
 )
 
@@ -33,8 +33,8 @@ type Holder struct {
 	received chan struct{} // receives a value after each message
 }
 
-// NewHolder continues with the mirrors of an open store. While it takes one over, it holds the lock learning, which must keep
-// the server from learning its predictions: after a crash, it could inherit a learned one again.
+// NewHolder opens the mirrors of an open store. The holder takes the lock learning while it takes a mirror over. That lock must
+// keep the server from learning predictions, or a crash could make it inherit a learned one again.
 func NewHolder(s Server, store *waiting.Store, learning *wait.Mutex) (*Holder, error) {
 	return &Holder{server: server{s, store}, learning: learning, received: make(chan struct{}, 1)}, store.OpenMirrors()
 }
@@ -104,8 +104,8 @@ type situation struct {
 	manifest      manifest.Manifest
 	registered    manifest.Servers
 
-	holder string // its id in the roster
-	epoch  uint64 // of its model
+	holder string // the holder's id in the roster
+	epoch  uint64 // the epoch of the holder's model
 }
 
 func judge(s situation) verdict {
@@ -174,7 +174,7 @@ func (h *Holder) takeOver(ctx context.Context, m *waiting.Mirror, r *record) err
 	}
 	defer h.learning.Unlock()
 
-	// An owner that returns now cannot release a prediction, so it turns to the record, and finds the mark.
+	// An owner that rejoins now cannot update the frozen mirror, so it reads the record, and finds TakenOver set.
 	m.Freeze()
 	now, err := r.update(ctx, func(s standing) standing {
 		s.TakenOver = s.TakenOver || s.Mirror == m.Name

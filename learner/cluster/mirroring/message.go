@@ -10,12 +10,12 @@ const Method = "mirror_predictions"
 
 // message is what an owner sends to its holder.
 type message struct {
-	typ    string // of the cluster
-	owner  string // its id in the roster
+	typ    string // the type of the cluster
+	owner  string // the owner's id in the roster
 	mirror string // the name of the mirror
 
-	begins bool   // whether the mirror is new. Only then, the next two fields matter
-	epoch  uint64 // of the owner's model
+	begins bool   // whether the mirror is new; only then do the next two fields matter
+	epoch  uint64 // the epoch of the owner's model
 	keep   string // the mirror that the owner's record still names, or ""
 
 	changes waiting.Changes

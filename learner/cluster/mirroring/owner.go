@@ -14,9 +14,9 @@ import (
 )
 
 const (
-	// patience is how long labels wait for a round before the owner records that it answers them alone.
+	// patience is how long labels wait for the mirror before the owner records that the mirror is incomplete, and answers them.
 	patience = 500 * time.Millisecond
-	// longestWait also includes the time for that record.
+	// longestWait is patience plus the time for writing that record.
 	longestWait = 900 * time.Millisecond
 
 	// beginPause is the time after which an owner tries again to begin a mirror.
@@ -37,11 +37,11 @@ type Owner struct {
 	urgent   chan struct{} // receives a value when a call waits for a round
 
 	turn      wait.Mutex // held for a round; guards what follows
-	link      *link      // to the mirror that the record names; nil if no mirror follows the store
+	link      *link      // the mirror that the record names; nil if no mirror follows the store
 	nextBegin time.Time
 }
 
-// link leads to a mirror.
+// link is the address of a holder, and the name of the mirror that it holds.
 type link struct{ addr, mirror string }
 
 // NewOwner returns the owner of the predictions in an open store. If they were taken over, it drops them.
@@ -73,7 +73,7 @@ func (o *Owner) Run(ctx context.Context) {
 // Committed reports whether Commit has nothing to wait for.
 func (o *Owner) Committed() bool { return o.progress.now().settled >= o.store.Revision() }
 
-// Commit returns when the labels so far may be answered, which takes less than a second.
+// Commit waits until the labels so far may be acknowledged, which takes less than a second.
 func (o *Owner) Commit() error {
 	revision, before := o.store.Revision(), o.progress.now()
 	ctx, cancel := context.WithTimeout(context.Background(), longestWait)
@@ -106,7 +106,7 @@ func (o *Owner) WithoutMirror(ctx context.Context, move func() error) error {
 
 	err := o.revoke(ctx)
 	if err == nil {
-		err = o.record.remove(ctx) // the server may never return
+		err = o.record.remove(ctx) // the server may never rejoin
 	}
 	if err != nil && o.store.Count() > 0 {
 		return fmt.Errorf("end the mirror of the predictions that wait for labels: %w", err)
@@ -117,7 +117,7 @@ func (o *Owner) WithoutMirror(ctx context.Context, move func() error) error {
 	return move()
 }
 
-// round settles the present revision of the store, and reports whether it has succeeded.
+// round makes the store's current revision safe, by updating the mirror or revoking it. It reports whether that succeeded.
 func (o *Owner) round(ctx context.Context) bool {
 	if o.turn.LockContext(ctx) != nil {
 		return false
@@ -129,7 +129,7 @@ func (o *Owner) round(ctx context.Context) bool {
 		return false
 	}
 
-	// The revision is read afterwards, so that it includes all labels that were answered alone.
+	// Read the revision after clearing detached, so that it includes all labels that were answered without the mirror.
 	o.progress.change(func(s *state) { s.detached = false })
 	revision := o.store.Revision()
 
@@ -244,8 +244,8 @@ func (o *Owner) confirm(ctx context.Context) error {
 	return err
 }
 
-// detach records that the mirror may lack labels, and lets them be answered. A server that cannot reach the coordination
-// service either answers them, too: otherwise their predictions would get the default label on this server.
+// detach records that the mirror may lack labels, and lets labels be answered without it. That also holds if the record cannot be
+// written: otherwise, the labels' predictions would get the default label on this server.
 func (o *Owner) detach(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, longestWait-patience)
 	defer cancel()

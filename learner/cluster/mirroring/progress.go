@@ -10,7 +10,7 @@ import (
 
 // state is how far an owner's mirror has followed.
 type state struct {
-	// settled is the last revision of the store that no mirror lacks which may be taken over.
+	// settled is the latest revision of the store that is in the mirror, or for which no mirror may be taken over.
 	settled uint64
 	// detached is set while labels are answered without waiting for the mirror.
 	detached bool
@@ -49,7 +49,7 @@ func (p *progress) change(do func(*state)) {
 	close(before.next)
 }
 
-// await waits for a state with a property, and reports whether it has come before the end of ctx.
+// await waits for a state for which has is true, and reports whether it came before ctx ended.
 func (p *progress) await(ctx context.Context, has func(*state) bool) bool {
 	for {
 		s := p.now()

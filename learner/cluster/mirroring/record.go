@@ -13,9 +13,9 @@ import (
 
 // standing is the content of an owner's record. A missing record has the zero value.
 type standing struct {
-	Mirror    string `json:"mirror,omitempty"`     // the name of the one that may be taken over, or ""
-	Complete  bool   `json:"complete,omitempty"`   // whether it has all labels that the owner has answered
-	TakenOver bool   `json:"taken_over,omitempty"` // whether its holder has decided to take it over
+	Mirror    string `json:"mirror,omitempty"`     // the name of the mirror that may be taken over, or ""
+	Complete  bool   `json:"complete,omitempty"`   // whether the mirror has all labels that the owner has answered
+	TakenOver bool   `json:"taken_over,omitempty"` // whether the holder has decided to take the mirror over
 }
 
 // record is the node of one owner in the coordination service. Its methods may be called concurrently.
@@ -29,7 +29,7 @@ type record struct {
 	version int64
 	content standing
 
-	// uncertain is set after a write with an unknown outcome. That may still take effect, until the version changes.
+	// uncertain is set after a write with an unknown outcome, which may still take effect until the node's version changes.
 	uncertain bool
 }
 

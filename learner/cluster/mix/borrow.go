@@ -20,15 +20,15 @@ import (
 // This file shares the updates of a server that has missed a MIX, from the copies that its holder has (see package
 // copies). Three rules make each update count once:
 //
-//   - A holder borrows the copies of a run that the last result has not continued, just before its next diff.
-//   - A master never combines two diffs that continue the same run.
-//   - A server refuses a result in which another diff has continued a run that it has not shared yet. It then copies a
+//   - A holder borrows (replays) the copies of each incarnation that the last result has not advanced, before its next diff.
+//   - A master never combines two diffs that advance the same incarnation.
+//   - A server refuses a result in which another diff has changes that it has not shared yet. It then copies a
 //     model, and replays only what that lacks.
 
 // holdsCopies reports whether this server can have copies of other servers' updates.
 func (m *mixer) holdsCopies() bool { return m.State != nil && m.State.Holds() }
 
-// owed returns the copied changes that no MIX has brought to this server.
+// owed returns the changes that this server holds copies of, but that no MIX has brought into its model.
 func (m *mixer) owed() changes.VersionVector {
 	if m.State == nil {
 		return nil
@@ -36,8 +36,8 @@ func (m *mixer) owed() changes.VersionVector {
 	return m.State.Owed()
 }
 
-// overdue is how long after the last round a holder waits for the next one. The server that has made the updates normally
-// starts that earlier.
+// overdue is how long after the last round a holder waits before it requests one. The server that has made the updates normally
+// starts a round earlier.
 const overdue = minRoundGap + checkInterval
 
 // requestRoundsForCopies makes sure that there is a MIX after copies have arrived, even if their server is lost.
@@ -53,9 +53,10 @@ func (p *participant) requestRoundsForCopies() {
 	}
 }
 
-// noteAbsentIncarnations is called after a result has been added to a model with the version before. The caller holds p.diffLock.
+// noteAbsentIncarnations records the incarnations whose copies this server holds, but which a MIX result has not advanced. before
+// is the model version before that result. The caller must hold p.diffLock.
 func (p *participant) noteAbsentIncarnations(before changes.ModelVersion) {
-	// A server that takes part continues its run in every round, because making a diff is a record of its journal, too.
+	// A server that takes part advances its incarnation in every round, because making a diff is a journal record, too.
 	now := p.replica.Current()
 	p.absentIncarnations = slices.DeleteFunc(slices.Sorted(maps.Keys(p.owed())), func(incarnation uint64) bool {
 		return now.Changes[incarnation] > before.Changes[incarnation]
@@ -73,8 +74,8 @@ var wantsAnotherRound = mpack.AppendBool(nil, true)
 
 var errEarlierRelease = errors.New("a server of an earlier release could count borrowed updates twice")
 
-// borrowForAbsentIncarnations is called before a diff is made. After an error, the server must not send one. The caller holds
-// p.diffLock.
+// borrowForAbsentIncarnations replays the copies of the incarnations that missed the last MIX, before a diff is made. After an
+// error, the server must not send a diff. The caller must hold p.diffLock.
 func (p *participant) borrowForAbsentIncarnations() error {
 	if !p.holdsCopies() {
 		return nil
@@ -93,7 +94,7 @@ func (p *participant) borrowForAbsentIncarnations() error {
 		p.absentIncarnations = incarnations
 		return nil
 	case errors.Is(err, errEarlierRelease):
-		p.server.Status.Report(membership.Damaged) // only another model is free of the borrowed changes
+		p.server.Status.Report(membership.Damaged) // only copying a peer's model removes the borrowed changes
 		return err
 	case err != nil || !p.server.Status.State().Current:
 		return err
@@ -135,8 +136,8 @@ func (p *participant) hasUnsharedChangesOf(result *changes.Result, includesOwnDi
 
 var errOverlap = errors.New("another diff has some of its changes")
 
-// withoutOverlaps returns those of some servers whose diffs can be added to base together, in the same order. Of two that
-// overlap, it prefers the one with more changes, which is nearly always that of their own server.
+// withoutOverlaps returns those of nodes whose diffs can be added to base together, in the same order. Of two diffs that overlap,
+// it prefers the one with more changes, which is nearly always from the server that made them.
 func withoutOverlaps(nodes []coord.Identity, described map[coord.Identity]changes.Diff, base changes.ModelVersion) []coord.Identity {
 	largestFirst := slices.SortedStableFunc(slices.Values(nodes), func(a, b coord.Identity) int {
 		return cmp.Compare(base.Lacks(described[b].Own), base.Lacks(described[a].Own))

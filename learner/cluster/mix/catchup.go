@@ -35,7 +35,7 @@ func (m *linearMixer) catchUp(ctx context.Context) error {
 	return m.tryCopyModelFromPeers(ctx)
 }
 
-// tryCopyModelFromPeers is one attempt of catchUp. It tries the other servers in turn, and returns membership.ErrFloor if
+// tryCopyModelFromPeers is one attempt of catchUp. It tries the other servers in turn, and returns membership.ErrLowWaterMark if
 // all their models lack changes that the cluster requires of every model.
 func (m *linearMixer) tryCopyModelFromPeers(ctx context.Context) error {
 	if !m.server.Status.State().Stuck {

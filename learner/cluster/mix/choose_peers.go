@@ -7,8 +7,8 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 )
 
-// peerStrategy chooses the peers with which the server self exchanges rows in one round of a push mixer. servers is sorted,
-// and may lack self.
+// peerStrategy chooses the peers with which the server self exchanges rows in one round of a push mixer. nodes is sorted, and may
+// lack self.
 type peerStrategy func(nodes []coord.Identity, self coord.Identity) []coord.Identity
 
 // otherServers returns all servers but self. It is the strategy of the broadcast mixer.

@@ -19,7 +19,6 @@ var compactDiff = []byte("compact")
 // zstdMagic begins each Zstandard frame. No MessagePack array begins with these bytes.
 var zstdMagic = []byte{0x28, 0xb5, 0x2f, 0xfd}
 
-// isCompressed reports whether the payload b is a Zstandard frame.
 func isCompressed(b []byte) bool { return bytes.HasPrefix(b, zstdMagic) }
 
 // diffCompressor compresses diffs and the results of MIX. Its methods may return their argument itself, uncompressed
@@ -37,7 +36,6 @@ type diffCompressor struct {
 // make up most of the journal.
 const maxCompressedDenseBytes = 128 << 10
 
-// newDiffCompressor returns a compressor that suits the diffs of mixables.
 func newDiffCompressor(mixables []engine.Mixable) diffCompressor {
 	isDense := func(m engine.Mixable) bool {
 		_, ok := m.(engine.Dense)

@@ -1,4 +1,4 @@
-// Package mix shares what the servers of a cluster have learned. A server is one server of a model, and [New] returns its [Mixer].
+// Package mix shares what the servers of a cluster have learned. [New] returns the [Mixer] of one server.
 // Backup tools use a [Client].
 //
 // The linear mixer combines what all servers have learned since the last MIX into one diff. In every round, the server that holds

@@ -78,7 +78,7 @@ type diffAccumulator struct {
 	// folds has the sum for each of mixables.
 	folds []engine.Fold
 
-	// lacksSupplement is set if any diff of an engine.Supplemented had none.
+	// lacksSupplement is set if any diff for an engine.Supplemented came without a supplement.
 	lacksSupplement bool
 
 	// largestDiffSize is the size of the largest diff so far.

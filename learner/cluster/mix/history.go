@@ -76,7 +76,6 @@ func (h *roundHistory) stats() Stats {
 	return s
 }
 
-// addReceivedRound adds a round whose result this server has received.
 func (h *roundHistory) addReceivedRound(r Round) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -100,7 +99,6 @@ func (h *roundHistory) countLedRound(err error) {
 	}
 }
 
-// countMissingDiff counts a diff that is missing in a round.
 func (h *roundHistory) countMissingDiff() {
 	h.mu.Lock()
 	defer h.mu.Unlock()

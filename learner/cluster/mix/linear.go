@@ -41,7 +41,7 @@ type linearMixer struct {
 	// version from every server. roundLock guards it.
 	lastRoundComplete bool
 
-	// lastRoundLeftCopies is roundResult.leftCopies of that round. roundLock guards it.
+	// lastRoundLeftCopies is roundResult.leftCopies of the latest round that this server has led. roundLock guards it.
 	lastRoundLeftCopies bool
 }
 
@@ -248,8 +248,8 @@ func (m *linearMixer) commitMixOrCatchUpIfDue(ctx context.Context) error {
 		if err == nil && followsClosely && m.isModelCurrent() {
 			return m.holdLockAcrossRounds(ctx, began)
 		}
-		// Return the error, with one exception: if all models lack changes that the cluster requires (ErrFloor), and
-		// this server's model is not the latest, continue with catchUp below.
+		// Return the error, with one exception: if all models lack changes that the cluster requires (ErrLowWaterMark), and this
+		// server's model is not the latest, continue with catchUp below.
 		if err != nil && (m.isModelCurrent() || !errors.Is(err, membership.ErrLowWaterMark)) {
 			return err
 		}
@@ -263,7 +263,6 @@ func (m *linearMixer) commitMixOrCatchUpIfDue(ctx context.Context) error {
 
 func (m *linearMixer) isModelCurrent() bool { return m.server.Status.State().Current }
 
-// isMixDue reports whether it is time for a MIX.
 func (m *linearMixer) isMixDue() bool { return m.server.Status.State().Missed || m.scheduler.isDue() }
 
 // needsMasterLock reports whether the mixer's loop has a reason to take the master lock. It does not consider a

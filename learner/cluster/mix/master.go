@@ -227,7 +227,6 @@ func (m *master) listServers(ctx context.Context) ([]coord.Identity, error) {
 	return list, nil
 }
 
-// unionOfServers returns the servers in either list, sorted by name.
 func unionOfServers(a, b []coord.Identity) []coord.Identity {
 	all := slices.Concat(a, b)
 	slices.SortFunc(all, func(x, y coord.Identity) int { return strings.Compare(x.String(), y.String()) })

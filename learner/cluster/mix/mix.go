@@ -94,7 +94,7 @@ type Server struct {
 
 	Engine engine.Engine
 
-	// Model guards Engine and Shared.
+	// Model guards Engine and Version.
 	Model *sync.RWMutex
 
 	// RPC is where New registers the methods for other servers.
@@ -263,7 +263,6 @@ func (m *mixer) setActive(active bool) <-chan struct{} {
 
 func (m *mixer) ownActiveEntryPath() string { return coord.ActivePath(m.Type, m.Name, m.Self) }
 
-// withReadLock calls f with the model locked for reading.
 func (m *mixer) withReadLock(f func()) {
 	m.Model.RLock()
 	defer m.Model.RUnlock()
@@ -326,7 +325,6 @@ func appendRaw(b, payload []byte) ([]byte, error) {
 	return mpack.AppendRaw(b, payload), nil
 }
 
-// tooLargeError returns the error for a payload that no single message can contain.
 func tooLargeError(size int) error {
 	return fmt.Errorf("%d bytes are too many for a server that does not receive them in parts (at most %d)", size, math.MaxUint32)
 }

@@ -45,8 +45,8 @@ func appendDiffOrigin(b []byte, from []coord.Identity, r *changes.Result) []byte
 	return r.Append(b)
 }
 
-// readDiffOrigin reads from args the origin of a mixed diff, as appendDiffOrigin has written it. server is the receiving
-// server. If args has no origin, the master runs the original Jubatus, and the diff of server is assumed to be included.
+// readDiffOrigin reads from args the origin of a mixed diff, as appendDiffOrigin has written it. node is the receiving server. If
+// args has no origin, the master runs the original Jubatus, and the diff of node is assumed to be included.
 func readDiffOrigin(args *mpack.Reader, node coord.Identity) (from diffOrigin) {
 	// If the positions in Kafka topics cannot be read, continue without them. Every MIX carries all positions, not only
 	// the changed ones, so the next one supplies them.
@@ -76,7 +76,7 @@ func readDiffOrigin(args *mpack.Reader, node coord.Identity) (from diffOrigin) {
 // version, or report no version. Servers without a journal are included even if they have missed a MIX, because they
 // could not replay their changes later, and a part of their diffs may still fit.
 func chooseBaseModel(described map[coord.Identity]changes.Diff, from []coord.Identity, f modelVersionFilter) (model changes.ModelVersion, current []coord.Identity) {
-	// Start with a model of unknown version (Foreign), because every other model counts as newer.
+	// Start with a model of unknown version, because every other model counts as newer.
 	model.Unknown = true
 
 	// Count the servers that have each model version, which its Name identifies.
@@ -123,9 +123,8 @@ func diffVersionsOf(from []coord.Identity, described map[coord.Identity]changes.
 	return diffs
 }
 
-// newMixResultVersion returns the version information for the result of adding diffs to model, or nil if there are no
-// diffs. If the version of model is unknown (Foreign), the result is assumed to contain low-water mark, the changes that the
-// cluster requires of every model.
+// newMixResultVersion returns the version information for the result of adding diffs to model, or nil if there are no diffs. If
+// the version of model is unknown, the result is assumed to contain mark, the changes that the cluster requires of every model.
 func newMixResultVersion(model changes.ModelVersion, diffs []changes.Diff, mark changes.LowWaterMark) *changes.Result {
 	if len(diffs) == 0 {
 		return nil

@@ -47,10 +47,10 @@ type participant struct {
 	// sentInSession is the coordination session in which the last diff was made.
 	sentInSession string
 
-	// absentIncarnations are the runs whose copies this server borrows before its next diff. diffLock guards them.
+	// absentIncarnations are the incarnations whose copies this server replays before its next diff. diffLock guards them.
 	absentIncarnations []uint64
 
-	// wantsToBorrow is set if the last result has left absentRuns that this server may borrow.
+	// wantsToBorrow is set if the last result has left absentIncarnations whose copies this server may replay.
 	wantsToBorrow atomic.Bool
 
 	// borrowingDeferred is set if a server of an earlier release has kept this server from borrowing.
@@ -346,8 +346,8 @@ func (p *participant) verdictOnMixedDiff(from diffOrigin) changes.Decision {
 	if verdict == changes.Add && p.includesPreRestartDiff(from) {
 		return changes.Refuse
 	}
-	// The master lists this server as a contributor, so the result has its diff. Judge recognizes diffs by their ids, so
-	// it misses a diff that was sent without one.
+	// The master lists this server as a contributor, so the result has its diff. ModelVersion.Decide recognizes diffs by their
+	// ids, so it misses a diff that was sent without one.
 	if verdict == changes.Add && from.includesOwn {
 		verdict = changes.AddOwn
 	}

@@ -29,12 +29,12 @@ import (
 //
 //	method             argument                                     result
 //	get_diff           "compact"                                    nil, changes.Diff, diff
-//	put_diff           diff, [included server…], changes.Result       nothing
+//	put_diff           diff, [included server…], changes.Result     nothing
 //	get_model          "compact"                                    nil, changes.ModelVersion, model
 //	get_checkpoint     nothing                                      model
 //	get_previous       epoch                                        model
 //	stage_backup       marker, model file                           nothing
-//	load_model         changes.ModelVersion, model file                    changes.ModelVersion
+//	load_model         changes.ModelVersion, model file             changes.ModelVersion
 //	get_pull_argument  nothing                                      argument of pull
 //	pull               argument of pull                             rows
 //	push               rows                                         nothing
@@ -433,9 +433,9 @@ func (t *chunkedTransfers) exchangeParts(ctx context.Context, pool *rpc.Pool, ad
 	}
 }
 
-// fetchVersionedDiffOrModel calls method, which is get_diff or get_model, and returns the payload together with its
-// version. Until turn is closed, it fetches only the first part. If the server does not support chunked calls, fetch uses
-// the original Jubatus's method, and passes the reply to parse.
+// fetchVersionedDiffOrModel calls method, which is get_diff or get_model, and returns the payload together with its version.
+// Until turn is closed, it fetches only the first part. If the server does not support chunked calls, it uses the original
+// Jubatus's method, and passes the reply to parse.
 func (t *chunkedTransfers) fetchVersionedDiffOrModel(ctx context.Context, pool *rpc.Pool, addr, method string, turn <-chan struct{}, parse func([]byte) ([]byte, error)) ([]byte, error) {
 	b, err := t.call(ctx, pool, addr, method, compactDiff, turn)
 	if !errors.Is(err, rpc.ErrMethodNotFound) {

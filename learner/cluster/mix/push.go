@@ -169,7 +169,6 @@ func (m *pushMixer) exchangeWithChosenPeers(ctx context.Context) error {
 	return m.markServerActive(ctx)
 }
 
-// markServerActive lists the server as active, unless it is draining.
 func (m *pushMixer) markServerActive(ctx context.Context) error {
 	if m.draining.Load() {
 		return nil

@@ -50,7 +50,6 @@ func (m *pushMixer) push(_ context.Context, req *rpc.Request, out []byte) ([]byt
 	return mpack.AppendUint(out, 0), nil
 }
 
-// receivePushedRows adds the rows that a peer has pushed to the model.
 func (m *pushMixer) receivePushedRows(rows []byte, working func()) error {
 	if err := m.addRows(rows, working); err != nil {
 		return err

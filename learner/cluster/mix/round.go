@@ -42,7 +42,7 @@ type roundRunner struct {
 	callSelf func(ctx context.Context, method string, argument []byte) ([]byte, error)
 }
 
-// isAlone reports whether this server is the only one in servers. It then needs no connection.
+// isAlone reports whether this server is the only one in nodes. It then needs no connection.
 func (r *roundRunner) isAlone(nodes []coord.Identity) bool {
 	return len(nodes) == 1 && nodes[0] == r.self
 }
@@ -158,8 +158,8 @@ func (r *roundRunner) collectAndSumDiffs(ctx context.Context, list []coord.Ident
 			break
 		}
 
-		// Some servers have missed a MIX, or have borrowed from one that has. That is rare. Their diffs are already in the
-		// sum, so the sum is computed again without those diffs.
+		// In rare cases, a server has missed a MIX, or its diff overlaps another because of borrowed copies. Such diffs are
+		// already in the sum, so the sum is computed again without them.
 		for _, id := range from {
 			switch {
 			case !slices.Contains(current, id):
@@ -178,8 +178,8 @@ func (r *roundRunner) collectAndSumDiffs(ctx context.Context, list []coord.Ident
 // prefetchedDiffs is how many further diffs the master receives while it adds one.
 const prefetchedDiffs = 1
 
-// fetchDiffs yields the diff of each of servers in turn, or the reason why there is none. All servers make their diffs at
-// the same time, but each sends only the first part until its turn comes. That bounds the master's memory.
+// fetchDiffs yields the diff of each of nodes in turn, or the reason why there is none. All servers make their diffs at the same
+// time, but each sends only the first part until its turn comes. That bounds the master's memory.
 func (r *roundRunner) fetchDiffs(ctx context.Context, nodes []coord.Identity, described map[coord.Identity]changes.Diff) iter.Seq2[[]byte, error] {
 	return func(yield func([]byte, error) bool) {
 		ctx, cancel := context.WithCancel(ctx)
@@ -284,8 +284,8 @@ func newEncodedResult(e diffCompressor, mixed *diffAccumulator, origin []byte, c
 	return r
 }
 
-// sendMixedDiffToServers sends a mixed diff to all servers in list, including those that have not contributed, because
-// their models must stay current. It returns the fields of roundResult with the same names.
+// sendMixedDiffToServers sends a mixed diff to all servers in list, including those that have not contributed, because their
+// models must stay current. The results are as in roundResult.
 func (r *roundRunner) sendMixedDiffToServers(ctx context.Context, list []coord.Identity, described map[coord.Identity]changes.Diff, sent encodedResult) (missed []coord.Identity, leftCopies bool) {
 	pool := r.conns.acquire()
 	answers, errs := make([][]byte, len(list)), make([]error, len(list))

@@ -127,7 +127,6 @@ func (c *mixScheduler) lastRoundStart() time.Time {
 	return c.pace.began
 }
 
-// markUpdatesShared marks all updates so far as shared.
 func (c *mixScheduler) markUpdatesShared() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -170,14 +169,12 @@ func (c *mixScheduler) requestRoundAfter(delay time.Duration) {
 	}
 }
 
-// hasPendingWork reports whether there are updates that no MIX has shared, or a round has been requested.
 func (c *mixScheduler) hasPendingWork() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.updates != c.sharedUpdates || c.roundRequested
 }
 
-// isDue reports whether it is time for a MIX.
 func (c *mixScheduler) isDue() bool {
 	if c.sharesPromptly {
 		return c.timeUntilCheck() <= 0
@@ -211,13 +208,10 @@ type mixThresholds struct {
 	evenIfIdle bool
 }
 
-// hasEnoughUpdates reports whether there are enough updates for a MIX right away.
 func (t mixThresholds) hasEnoughUpdates(updates uint64) bool {
 	return t.minUpdates > 0 && updates >= t.minUpdates
 }
 
-// isDue reports whether a MIX is due, given the number of updates and the time
-// since the last one.
 func (t mixThresholds) isDue(updates uint64, since time.Duration) bool {
 	return t.hasEnoughUpdates(updates) || (updates > 0 || t.evenIfIdle) && t.interval > 0 && since > t.interval
 }

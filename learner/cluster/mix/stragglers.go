@@ -35,7 +35,6 @@ type stragglers struct {
 	leadingRound bool
 }
 
-// noteLeadingRound is called before this server leads a round.
 func (s *stragglers) noteLeadingRound() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -75,7 +74,6 @@ func (s *stragglers) retainRegistered(registered []coord.Identity) []coord.Ident
 	return slices.Clone(s.nodes)
 }
 
-// list returns a copy of the list of servers that have missed the latest round of MIX.
 func (s *stragglers) list() []coord.Identity {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -32,7 +32,6 @@ func countLeadingMixables(mixables []engine.Mixable) int {
 	return len(mixables)
 }
 
-// countSupplements returns how many of mixables are engine.Supplemented.
 func countSupplements(mixables []engine.Mixable) (n int) {
 	for _, m := range mixables {
 		if _, ok := m.(engine.Supplemented); ok {

@@ -18,7 +18,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// This file has the methods by which a participant gives and takes whole models.
+// This file has the methods by which a participant sends and receives whole models.
 
 // getModel handles the method get_model, which ignores its argument and returns [1, model in a raw].
 // 1 is the version of the protocol.

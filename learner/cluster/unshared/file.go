@@ -21,7 +21,7 @@ type file struct {
 	log  *slog.Logger
 }
 
-// savedSince reports whether this user has saved the file after a time, and if so returns its size.
+// savedSince reports whether the file was saved after since by this process's user, and if so returns its size.
 func (f file) savedSince(since time.Time) (size int64, saved bool) {
 	info, err := os.Lstat(f.path)
 	if err != nil || !info.ModTime().After(since) || files.Planted(f.dir, info) {
@@ -30,7 +30,8 @@ func (f file) savedSince(since time.Time) (size int64, saved bool) {
 	return info.Size(), true
 }
 
-// stamp returns the time of the file, which distinguishes it from earlier files. It returns "" if there is no file.
+// stamp returns the file's modification time as text, which distinguishes it from earlier files. It returns "" if there is no
+// file.
 func (f file) stamp() string {
 	info, err := os.Stat(f.path)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 
 // This file is about the state directory that a server on ZooKeeper gets from its agent.
 
-// stampFile is the file in such a directory that has the stamp of the saved part from which the model descends.
+// stampFile is a file in the agent's state directory. It has the stamp of the saved part from which the model descends.
 const stampFile = "unshared-time"
 
 // UseAgentState accepts the directory from the server's agent if it can be written, and reports whether it has done so. It is
@@ -38,8 +38,8 @@ func (p *Persister) UseAgentState(state *statedir.State) bool {
 // Supervised reports whether the server uses a state directory from its agent.
 func (p *Persister) Supervised() bool { return p.supervised != nil }
 
-// RestoreFailed lets the next process start, although this process cannot restore its model: the directory is damaged, or
-// has another configuration.
+// RestoreFailed sets the agent's state directory aside, so that the next process can start. It is called if this process cannot
+// restore its model, because the directory is damaged or has another configuration.
 func (p *Persister) RestoreFailed(ctx context.Context) {
 	if p.supervised == nil || ctx.Err() != nil {
 		return

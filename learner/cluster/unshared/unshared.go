@@ -1,6 +1,6 @@
-// Package unshared keeps the data of a cluster that only one server has, and that the server hands to no other when it
-// stops. Such data are the server's part of the model. They stay in a state directory that the user has chosen. Otherwise
-// the stopping server saves them to a file, with which a later server at its address can begin.
+// Package unshared keeps the data of a cluster that only one server has, and that the server does not hand over when it stops.
+// Such data are the server's part of the model. They stay in a state directory that the user has chosen. Otherwise the stopping
+// server saves them to a file, with which a later server at its address can begin.
 package unshared
 
 import (
@@ -110,7 +110,8 @@ func (p *Persister) Announce(ctx context.Context) {
 	}
 }
 
-// Report says what becomes of a stopping server's data. It is called after the last MIX, while the server has its session.
+// Report logs and records what becomes of a stopping server's data. It is called after the last MIX, while the server has its
+// session.
 func (p *Persister) Report() {
 	tree := p.server.Member.Store
 	ctx, cancel := context.WithTimeout(context.Background(), stoppingLimit)
@@ -130,7 +131,7 @@ func (p *Persister) Report() {
 	}
 }
 
-// Close writes the model to the disk, after the server's last call. A directory of the agent never causes an error.
+// Close writes the model to the disk, after the server's last call. With a directory from the agent, it only logs errors.
 func (p *Persister) Close(ctx context.Context) error {
 	saved := p.savePart(ctx)
 	err := p.server.Model.Close()
@@ -150,7 +151,7 @@ func (p *Persister) Close(ctx context.Context) error {
 // hasPart reports whether the server has a part of the model that neither MIX nor a handover carries.
 func (p *Persister) hasPart() bool { return p.server.Divided && !p.server.Member.Epochs }
 
-// hasChosenState reports whether the server has a state directory that outlasts jubactl's stop.
+// hasChosenState reports whether the user has chosen the state directory, which then outlasts a stop by jubactl.
 func (p *Persister) hasChosenState() bool { return p.state != "" && p.supervised == nil }
 
 // hasOwnData reports whether the server, or an earlier process with its directory, may have received data other than by MIX.

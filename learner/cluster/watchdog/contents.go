@@ -8,16 +8,16 @@ import (
 	"github.com/jubatus/jubatus-go/coord/records/manifest"
 )
 
-// This file reports which data a server has, so that others know whether they can do without it.
+// This file reports which data a server has, so that other servers know whether they can do without it.
 
 // Contents are the data of a server.
 type Contents struct {
-	Model        changes.ModelVersion  // the version of its model
-	Acknowledged changes.VersionVector // its own updates
-	Predictions  bool                  // whether any wait for labels
+	Model        changes.ModelVersion  // the version of the server's model
+	Acknowledged changes.VersionVector // the updates that the server has acknowledged
+	Predictions  bool                  // whether any predictions wait for labels
 }
 
-// survey is the result of Server.Contents. A goroutine of its own takes it, because the driver must not block.
+// survey is the result of Server.Contents. A separate goroutine computes it, because the driver must not block.
 type survey struct {
 	Contents
 	began time.Time
@@ -49,8 +49,8 @@ func (s *survey) describe(r *health.Report, now manifest.Manifest, others health
 	}
 }
 
-// mixed returns the updates of some servers that the model has. It leaves out all others, so that the report does not
-// change with every MIX.
+// mixed returns those updates of the given servers that the model contains. It leaves out all other changes, so that the report
+// does not change with every MIX.
 func (s *survey) mixed(servers health.Reports) *health.Updates {
 	has := changes.VersionVector{}
 	for _, r := range servers {

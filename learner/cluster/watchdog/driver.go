@@ -28,7 +28,7 @@ type driver struct {
 	timing health.Timing
 
 	unreadable time.Time // since when steps have failed, or zero
-	claimed    bool      // the node of the claim may exist in this server's session
+	claimed    bool      // the node at claimPath may exist in this server's session
 	diskFault  bool      // the disk was hung when the server withdrew
 	retracted  bool      // the server is known to have no report
 }
@@ -98,7 +98,7 @@ func (d *driver) step(ctx context.Context) (alert bool, err error) {
 	if d.diskFault || slices.ContainsFunc(others, needsComparison) {
 		wait.Wake(d.wantWrite)
 	}
-	if !d.round.Load().recent() { // the report would vouch for links that were not tried
+	if !d.round.Load().recent() { // without recent probes, the report would vouch for untested links
 		return true, nil
 	}
 	if err := d.publish(ctx, own, facts.Reports); err != nil {
@@ -121,7 +121,7 @@ func (d *driver) hasNothingToExchange(ctx context.Context, own health.Report) bo
 	return err == nil && len(registered) <= 1 && len(d.Member.Cached().Roster) <= 1
 }
 
-// needsComparison reports whether a server must find out if other disks are as slow as its own.
+// needsComparison reports whether r shows a slow disk on a registered server, so that the others must probe their disks, too.
 func needsComparison(r health.Report) bool { return r.Disk != "" && r.Withdrawn == "" }
 
 func (d *driver) isOwn(r health.Report) bool { return r.Server == d.Member.Identity }
@@ -131,7 +131,7 @@ func (d *driver) isHungNeighbor(r health.Report) bool {
 	return r.Disk == health.Hung && r.Machine == d.Member.Machine && !d.isOwn(r)
 }
 
-// lister returns the processes in a directory.
+// lister returns the processes that are registered under path in the coordination service.
 type lister func(ctx context.Context, path string) ([]coord.Identity, error)
 
 func (d *driver) fetchNodes(ctx context.Context, path string) ([]coord.Identity, error) {
@@ -162,7 +162,7 @@ func (d *driver) readFacts(ctx context.Context, list lister) (f health.Facts, er
 
 func (d *driver) reportPath() string { return health.Path + "/" + d.Member.Identity.String() }
 
-// publish stores the server's report, unless that is among the stored ones.
+// publish stores the server's report own, unless stored already has the same text.
 func (d *driver) publish(ctx context.Context, own health.Report, stored health.Reports) error {
 	if i := slices.IndexFunc(stored, d.isOwn); i >= 0 {
 		if bytes.Equal(stored[i].Text(), own.Text()) {
@@ -179,7 +179,7 @@ func (d *driver) publish(ctx context.Context, own health.Report, stored health.R
 	return err
 }
 
-// retract deletes the server's report. That may also be one of an earlier process with its address.
+// retract deletes the report under the server's address, which may also be from an earlier process.
 func (d *driver) retract(ctx context.Context, stored health.Reports) error {
 	if !stored.Has(d.Member.Identity) {
 		return nil
@@ -187,9 +187,9 @@ func (d *driver) retract(ctx context.Context, stored health.Reports) error {
 	return d.client.Delete(ctx, d.reportPath())
 }
 
-// decide lets the server withdraw or return if that is due.
+// decide lets the server withdraw or rejoin if that is due.
 func (d *driver) decide(ctx context.Context, own health.Report, facts health.Facts) error {
-	if own.Disk != "" || own.Withdrawn != "" { // then the cached manifest is no longer updated
+	if own.Disk != "" || own.Withdrawn != "" { // in both cases, the cached manifest is no longer updated
 		record, err := d.Member.Store.Read(ctx)
 		if err != nil {
 			return err
@@ -216,7 +216,7 @@ func (d *driver) decide(ctx context.Context, own health.Report, facts health.Fac
 	return nil
 }
 
-// restarting reports whether agents have stopped the model's servers on purpose. This one would only delay their start.
+// restarting reports whether agents have stopped the model's servers on purpose. Rejoining would then only delay their start.
 func (d *driver) restarting(ctx context.Context) bool {
 	store := d.Member.Store
 	record, err := wanted.Read(ctx, d.client)
@@ -228,7 +228,7 @@ func (d *driver) restarting(ctx context.Context) bool {
 	return record.Models[store.Name].Paused() || d.hasOutdatedConfig(ctx)
 }
 
-// hasOutdatedConfig reports whether the model has got another configuration than the one that this server knows.
+// hasOutdatedConfig reports whether the model's stored configuration differs from the one that this server knows.
 func (d *driver) hasOutdatedConfig(ctx context.Context) bool {
 	store := d.Member.Store
 	text, err := coord.ReadConfig(ctx, d.client, store.Type, store.Name)
@@ -298,7 +298,6 @@ func (d *driver) releaseClaim(ctx context.Context) error {
 	return nil
 }
 
-// rejoin ends a withdrawal.
 func (d *driver) rejoin(reason string) {
 	d.Coordinator.Resume()
 	d.Rejoining()
@@ -308,7 +307,7 @@ func (d *driver) rejoin(reason string) {
 	d.Log.Info("this server returns to its model, because " + reason)
 }
 
-// outageLimit is how long a server stays withdrawn without knowing whether any other one still answers.
+// outageLimit is how long a server stays withdrawn without knowing whether any other server still answers.
 const outageLimit = 10 * time.Second
 
 // noteOutcome ends a withdrawal if steps keep failing.

@@ -16,13 +16,13 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// probeMethod takes and returns padding.
+// probeMethod is the RPC method that tests a link. It takes and returns padding.
 const probeMethod = "probe_link"
 
 // padding is larger than a jumbo frame, so that a probe fails on a link that drops only large packets.
 var padding = mpack.AppendRaw(mpack.AppendArrayHeader(nil, 1), make([]byte, 10_000))
 
-// probePeriod is the least time between the beginnings of two rounds of probes, and between two probes of the disk.
+// probePeriod is the minimum time between the starts of two rounds of probes, and between two probes of the disk.
 const probePeriod = time.Second
 
 // round is the result of probing all peers. It is immutable.
@@ -48,7 +48,7 @@ func (w *Watchdog) Handle(s *rpc.Server) {
 	})
 }
 
-// check has the peers and the disk probed, and waits for the results.
+// check requests probes of the peers and of the disk, and waits for the results.
 func (w *Watchdog) check(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, probePeriod+health.ProbeLimit)
 	defer cancel()
@@ -100,12 +100,12 @@ func (w *Watchdog) peers(ctx context.Context) (peers []coord.Identity) {
 	for _, r := range *w.reports.Load() {
 		peers = append(peers, r.Server)
 	}
-	if w.Withdrawn() != "" { // all servers report, and its view is outdated
+	if w.Withdrawn() != "" { // all servers have reports then, and the cached view is outdated
 		return peers
 	}
 
 	store := w.Member.Store
-	registered, _ := w.view.Nodes(ctx, coord.NodesPath(store.Type, store.Name)) // the server has loaded the list
+	registered, _ := w.view.Nodes(ctx, coord.NodesPath(store.Type, store.Name)) // the list is cached
 	for _, id := range registered {
 		if id != w.Member.Identity && !slices.Contains(peers, id) {
 			peers = append(peers, id)
@@ -114,7 +114,8 @@ func (w *Watchdog) peers(ctx context.Context) (peers []coord.Identity) {
 	return peers
 }
 
-// probe calls a peer on a new connection. Existing ones survive most new firewall rules, and the limit of open files.
+// probe calls a peer on a new connection, because existing connections hide most new firewall rules, and a lack of file
+// descriptors.
 func (w *Watchdog) probe(ctx context.Context, addr string) error {
 	ctx, cancel := context.WithTimeout(ctx, health.ProbeLimit)
 	defer cancel()
@@ -133,7 +134,7 @@ func describe(err error) string {
 	return err.Error()
 }
 
-// probeDisk makes a write for a server that has none of its own, and waits until the next one may begin.
+// probeDisk writes to the disk, so that an idle server notices if it hangs. It then waits until the next probe may begin.
 func (w *Watchdog) probeDisk(ctx context.Context) {
 	if w.Member.Dir == "" {
 		return

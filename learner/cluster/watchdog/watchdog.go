@@ -1,7 +1,7 @@
 // Package watchdog withdraws a server that keeps its coordination session although it cannot do its work.
 //
-// To withdraw, a server ends its session, and uses the next one only for its report. All processes then treat it like
-// any server that has lost its session, and it returns like one. Package health has the rules.
+// To withdraw, a server ends its session, and uses the next one only for its report. All processes then treat it like any server
+// that has lost its session, and it rejoins like one. Package health has the rules.
 //
 // A watchdog sleeps until a call to a peer or a write is slow or fails, or until another server reports a fault.
 package watchdog
@@ -32,7 +32,7 @@ type Server struct {
 	Client      rpc.ClientOptions // for connections to peers
 	// Rejoining is called before a server that has withdrawn accepts the calls of proxies again.
 	Rejoining func()
-	// Contents returns what the server has. It may block for as long as the disk hangs.
+	// Contents describes the server's data. It may block for as long as the disk hangs.
 	Contents func() Contents
 	Log      *slog.Logger
 }
@@ -49,9 +49,9 @@ type Watchdog struct {
 	wantSurvey chan struct{} // asks for the Contents
 	changed    chan struct{} // wakes the driver
 
-	round   atomic.Pointer[round]          // the latest one
-	survey  atomic.Pointer[survey]         // the latest one
-	reports atomic.Pointer[health.Reports] // of the other servers of the model, as read last
+	round   atomic.Pointer[round]          // the latest round of probes
+	survey  atomic.Pointer[survey]         // the latest result of Contents
+	reports atomic.Pointer[health.Reports] // the other servers' reports, as last read
 	cause   atomic.Pointer[string]         // nil unless the server has withdrawn
 }
 
@@ -94,7 +94,7 @@ func (w *Watchdog) noticeSlowWrite(ctx context.Context) {
 	}
 }
 
-// Withdrawn returns why the server has withdrawn, or nothing. w may be nil.
+// Withdrawn returns why the server has withdrawn, or "". w may be nil.
 func (w *Watchdog) Withdrawn() string {
 	if w != nil {
 		if cause := w.cause.Load(); cause != nil {
@@ -116,8 +116,8 @@ func (w *Watchdog) report() health.Report {
 // slowCall is how long a call to a peer may take before the peers are probed.
 const slowCall = 500 * time.Millisecond
 
-// Call makes a call to a peer. It has the peers probed if that is slow or gets no answer, and cancels it if the
-// peer withdraws. w may be nil.
+// Call makes a call to a peer. It requests probes if the call is slow or gets no answer, and cancels the call if the peer
+// withdraws. w may be nil.
 func (w *Watchdog) Call(ctx context.Context, addr string, call func(context.Context) ([]byte, error)) ([]byte, error) {
 	if w == nil {
 		return call(ctx)
@@ -144,7 +144,7 @@ func (w *Watchdog) Call(ctx context.Context, addr string, call func(context.Cont
 	return result, err
 }
 
-// awaitWithdrawal has the peers probed until the one with an address has withdrawn, or ctx is done.
+// awaitWithdrawal keeps requesting probes until the peer at addr has withdrawn, or ctx is done.
 func (w *Watchdog) awaitWithdrawal(ctx context.Context, addr string) {
 	withdrawn := func(r health.Report) bool { return r.Withdrawn != "" && r.Server.Addr() == addr }
 	for ctx.Err() == nil && !slices.ContainsFunc(*w.reports.Load(), withdrawn) {
