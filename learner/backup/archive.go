@@ -41,7 +41,7 @@ func (c Cluster) String() string { return c.Type + "/" + c.Name }
 // Compare orders clusters by type and name.
 func (c Cluster) Compare(other Cluster) int { return strings.Compare(c.String(), other.String()) }
 
-// hasIDs reports whether its servers generate ids, which are in its models.
+// hasIDs reports whether the cluster's servers generate ids, which their models contain.
 func (c Cluster) hasIDs() bool {
 	t, ok := service.Lookup(c.Type)
 	return ok && t.IDs
@@ -61,23 +61,23 @@ type Archive struct {
 	file      *os.File // nil if the content is in memory
 	content   *io.SectionReader
 	database  *io.SectionReader
-	models    map[Cluster][]model    // in the order of the file; that of a model file has a Cluster without a name
+	models    map[Cluster][]model    // in the order of the file; a single model file has a Cluster without a name
 	described map[string]description // see contents
 	missing   []Cluster              // see contents
 
 	deployments map[string]Deployment // see contents
-	merged      *Merged               // if the archive was made of that
+	merged      *Merged               // the source of the archive, if Merged.Archive has made it
 }
 
 // model is the model file of a server.
 type model struct {
 	*io.SectionReader
-	name   string          // of the file or entry
+	name   string          // the name of the file or of the archive's entry
 	server manifest.Server // zero if it is not known
 }
 
-// Open opens a backup and verifies it. It can also be only a database, as the snapshots of members are,
-// or a model file.
+// Open opens a backup and verifies it. The file can also be a bare database, such as a snapshot of an etcd member, or a model
+// file.
 func Open(name string) (*Archive, error) {
 	a := &Archive{models: make(map[Cluster][]model)}
 	content, err := a.open(name)
@@ -102,7 +102,7 @@ func Open(name string) (*Archive, error) {
 	return a, nil
 }
 
-// open opens a file until Close is called.
+// open opens the named file, which stays open until Close is called.
 func (a *Archive) open(name string) (*io.SectionReader, error) {
 	f, err := os.Open(name)
 	if err != nil {
@@ -134,7 +134,6 @@ func (a *Archive) Clusters() []Cluster {
 	return slices.SortedFunc(maps.Keys(a.models), Cluster.Compare)
 }
 
-// modelsOf returns the models of a cluster.
 func (a *Archive) modelsOf(c Cluster) ([]model, error) {
 	for _, c := range []Cluster{c, {Type: c.Type}} {
 		if models := a.models[c]; len(models) > 0 {
@@ -147,8 +146,7 @@ func (a *Archive) modelsOf(c Cluster) ([]model, error) {
 	return nil, errors.New("the backup has no model of " + c.String())
 }
 
-// layout returns the layout under which a cluster's models were saved. It is empty if all data of each
-// model count.
+// layout returns the ring layout under which a cluster's models were saved. It is empty if no data need to be filtered by owner.
 func (a *Archive) layout(c Cluster) manifest.Layout {
 	if !c.keyed() || len(a.models[c]) < 2 {
 		return manifest.Layout{}
@@ -200,8 +198,8 @@ func (a *Archive) read(file *io.SectionReader) error {
 	return nil
 }
 
-// verify compares the entries with the archive's contents, and returns the listed files by name. They
-// are nil for an archive of release e1f43a6.
+// verify checks the entries against the archive's list of contents, and returns the listed files by name. The result is nil for
+// an old archive without that list.
 func (a *Archive) verify(entries map[string]*io.SectionReader) (map[string]listedFile, error) {
 	if entry := entries[versionName]; entry != nil {
 		if _, err := readContents(versionName, entry); err != nil {

@@ -59,7 +59,7 @@ func (a *Archive) Whole(c Cluster) (Merged, error) {
 	return Merged{System: system, Content: fileOf(system, e), Examples: e.examples()}, nil
 }
 
-// Choose returns the cluster whose model a command means: that with a name, or else the only one. typ may be empty.
+// Choose returns the cluster whose model a command means: the one with the given name, or else the only one. typ may be empty.
 func (a *Archive) Choose(typ, name string) (Cluster, error) {
 	if err := a.checkSaved(typ, name); err != nil {
 		return Cluster{}, err
@@ -80,8 +80,7 @@ func (a *Archive) Choose(typ, name string) (Cluster, error) {
 	return Cluster{}, fmt.Errorf("the backup has the models %s: write one to a file with jubatus cluster extract, and use that", Arguments(fitting))
 }
 
-// combine returns the packed model for a place, which has what belongs there of the models of another
-// cluster's servers.
+// combine returns the packed model for the server at p: the data from models that belong to that server.
 func combine(models []model, typ string, p *place) (system modelfile.System, packed []byte, err error) {
 	system, e, err := unpackAll(models, typ, p)
 	if err != nil {
@@ -109,7 +108,7 @@ func unpackAll(models []model, typ string, p *place) (system modelfile.System, e
 	}
 	for _, p.strays = range []bool{false, true} {
 		if p.strays && !e.findsStrays() {
-			break // no server has found these data before either
+			break // the engine never reads data that are not on their owners
 		}
 		for _, m := range models {
 			if err := add(m); err != nil {
@@ -129,7 +128,7 @@ type unpacked struct {
 // Pack implements engine.Engine.
 func (e *unpacked) Pack(b []byte) []byte { return e.positions.AppendTrailer(e.Engine.Pack(b)) }
 
-// examples returns from how many the model has learned, or 0 if it does not count them.
+// examples returns how many examples the model has learned, or 0 if it does not count them.
 func (e *unpacked) examples() uint64 {
 	if counted, ok := e.Engine.(engine.Counter); ok {
 		return counted.Examples()
@@ -215,10 +214,10 @@ type place struct {
 	ring *manifest.Table // nil for a standalone server, which gets everything
 	self manifest.Server
 
-	// A server can have outdated data that belonged to others, because servers had joined since.
-	before *manifest.Table // of the cluster to which the models belong; nil if all data belonged to their servers
-	from   manifest.Server // the server of the present model
-	strays bool            // whether to add the data that did not belong there, instead of those that did
+	// A saved model can have outdated data of keys that its server no longer owned, because other servers had joined.
+	before *manifest.Table // the ring under which the models were saved; nil if all their data count
+	from   manifest.Server // the server whose model is being added
+	strays bool            // whether to add the data that from did not own, instead of those that it did
 }
 
 // Owns implements engine.Peers.

@@ -18,7 +18,7 @@ const (
 	machinesVersion = 2
 
 	versionName  = "version.json"  // the first entry
-	contentsName = "contents.json" // the last one
+	contentsName = "contents.json" // the last entry
 
 	maxContents = 16 << 20 // bytes
 )
@@ -27,7 +27,7 @@ const (
 type contents struct {
 	Version  uint64                 `json:"version"`
 	Files    []listedFile           `json:"files,omitempty"`
-	Clusters map[string]description `json:"clusters,omitempty"` // with models, by TYPE/NAME
+	Clusters map[string]description `json:"clusters,omitempty"` // the clusters that have models, by TYPE/NAME
 	Missing  []string               `json:"missing,omitempty"`  // TYPE/NAME of the models that a partial backup lacks
 
 	ZooKeeper map[string]Deployment `json:"zookeeper,omitempty"` // by TYPE/NAME, if the clusters ran there
@@ -37,15 +37,15 @@ type listedFile struct {
 	Name   string `json:"name"`
 	Size   int64  `json:"size"`
 	SHA256 string `json:"sha256"`
-	Server string `json:"server,omitempty"` // the id of the one that has sent a model
+	Server string `json:"server,omitempty"` // the id of the server that has sent a model
 }
 
-// description is what models do not say about their cluster.
+// description has the facts about a cluster that its model files do not contain.
 type description struct {
 	// Tokens are the layout of the ring; see manifest.Layout. Without them, the ring was that of the
 	// servers' addresses.
 	Tokens map[string]string `json:"tokens,omitempty"`
-	// Machines belong to the layout, too.
+	// Machines has the machines of the layout; see manifest.Layout.
 	Machines map[string]string `json:"machines,omitempty"`
 	// LastID is at least the last number that the cluster's id generator had issued.
 	LastID int64 `json:"last_id,omitempty"`
@@ -75,7 +75,7 @@ func readContents(name string, entry *io.SectionReader) (c contents, err error) 
 	return c, nil
 }
 
-// verify returns an error unless an entry, which is nil if there is none, is the listed file.
+// verify returns an error unless entry has the size and checksum that f lists. entry is nil if the archive lacks it.
 func (f listedFile) verify(entry *io.SectionReader) error {
 	if entry == nil {
 		return fmt.Errorf("it lacks %.200q", f.Name)

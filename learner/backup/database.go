@@ -36,7 +36,7 @@ func EditKeys(ctx context.Context, database string, change func(get func(key str
 	})
 }
 
-// DeleteChildren deletes the nodes below a path in a database that ExtractDatabase has written. They must be no directories.
+// DeleteChildren deletes the nodes below path in a database that ExtractDatabase has written. They must have no children.
 func DeleteChildren(database, path string) error {
 	return withStore(database, func(store mvcc.KV) error {
 		store.DeleteRange([]byte(path+"/"), []byte(path+string('/'+1)))
@@ -47,7 +47,7 @@ func DeleteChildren(database, path string) error {
 
 func withStore(database string, f func(mvcc.KV) error) (err error) {
 	defer func() {
-		if damage := recover(); damage != nil { // which is how etcd's storage reports it
+		if damage := recover(); damage != nil { // etcd's storage reports damage by panicking
 			err = fmt.Errorf("the database in the backup is damaged: %v", damage)
 		}
 	}()

@@ -62,7 +62,7 @@ func (s state) accepts(m model) error {
 	return nil
 }
 
-// idStep is the least amount by which one step advances the ids.
+// idStep is the minimum by which one call of advance raises the ids.
 const idStep = 1 << 20
 
 // maxAdvances bounds AdvanceIDs. The steps amount to what the clock adds to ids in 48 days.
@@ -76,7 +76,7 @@ func (s *Servers) AdvanceIDs(ctx context.Context, a *Archive, c Cluster, advance
 	}
 	d, known := a.described[c.String()]
 	last := d.LastID
-	// A restore has advanced them already. A second step would pass the clock, on which the next restore relies.
+	// A restore has already advanced the ids. A second step would overtake the clock, on which the next restore relies.
 	if now, err := s.read(ctx, c); err == nil && known && now.lastID >= last+idStep {
 		return nil
 	}
@@ -98,7 +98,7 @@ type Staged struct {
 	layout  manifest.Layout
 }
 
-// fits reports whether the servers and their parts are still those of a load.
+// fits reports whether the cluster still has the servers and the layout for which the load was staged.
 func (p Staged) fits(now state, layout manifest.Layout) bool {
 	return len(p.servers) > 0 && slices.Equal(p.servers, now.registered) && p.layout.SameOwners(layout)
 }
@@ -108,7 +108,7 @@ type stager interface {
 	Stage(ctx context.Context, addr string, as changes.ModelVersion, file io.Reader, size int64) error
 }
 
-// Stage gives each server its part of the model in a backup, while the present one answers. It stages nothing if the
+// Stage sends each server its part of the model in a backup, while the current model still answers. It stages nothing if the
 // cluster has no manifest.
 func (s *Servers) Stage(ctx context.Context, a *Archive, c Cluster) (Staged, error) {
 	models, err := a.modelsOf(c)
@@ -137,7 +137,7 @@ func (s *Servers) Stage(ctx context.Context, a *Archive, c Cluster) (Staged, err
 	return p, nil
 }
 
-// Load replaces the model of a cluster's servers with that in a backup, and returns their number.
+// Load replaces the model of a cluster's servers with that in a backup, and returns the number of servers.
 func (s *Servers) Load(ctx context.Context, a *Archive, c Cluster) (int, error) {
 	staged, err := s.Stage(ctx, a, c)
 	if err != nil {
@@ -149,7 +149,7 @@ func (s *Servers) Load(ctx context.Context, a *Archive, c Cluster) (int, error) 
 // lastMixLimit is how long a replacement waits for the last MIX of the old model.
 const lastMixLimit = 3 * time.Second
 
-// Switch is the rest of Load. It only sends the parts if they are not staged, or the servers have changed.
+// Switch completes a load that Stage has prepared. It only sends the parts if they are not staged, or the servers have changed.
 func (s *Servers) Switch(ctx context.Context, a *Archive, c Cluster, staged Staged) (int, error) {
 	models, err := a.modelsOf(c)
 	if err != nil {
@@ -161,7 +161,7 @@ func (s *Servers) Switch(ctx context.Context, a *Archive, c Cluster, staged Stag
 	}
 	if now, err := s.read(ctx, c); err == nil && now.manifest.Replacing && len(now.registered) > 1 {
 		limited, cancel := context.WithTimeout(ctx, lastMixLimit)
-		_ = s.mix(limited, now) // so that any server sets the whole model aside; each keeps its own updates anyway
+		_ = s.mix(limited, now) // so that each server sets the whole model aside; a failed MIX loses nothing
 		cancel()
 	}
 	// While this process has the lock, no MIX combines old and new models.
@@ -190,7 +190,7 @@ func (s *Servers) Switch(ctx context.Context, a *Archive, c Cluster, staged Stag
 	return len(loaded), retry(ctx, func() error { return s.share(ctx, c, loaded) })
 }
 
-// share is one attempt to mix the models that some servers have loaded.
+// share makes one attempt to mix the models of the servers in loaded.
 func (s *Servers) share(ctx context.Context, c Cluster, loaded manifest.Servers) error {
 	before, err := s.read(ctx, c)
 	if err == nil && len(before.registered) == 0 {
@@ -210,8 +210,8 @@ func (s *Servers) share(ctx context.Context, c Cluster, loaded manifest.Servers)
 
 var errLayout = errors.New("its servers have changed meanwhile, and have only a part of the model")
 
-// replace replaces the models of all servers, while there is no MIX, and returns these.
-// saved is the layout to which the models belong.
+// replace replaces the models of all registered servers, and returns those servers. saved is the layout under which the models
+// were saved. The caller must hold the master lock.
 func (s *Servers) replace(ctx context.Context, c Cluster, models []model, saved manifest.Layout, staged Staged) (manifest.Servers, error) {
 	before, err := s.read(ctx, c)
 	if err != nil {
@@ -245,11 +245,11 @@ func (s *Servers) replace(ctx context.Context, c Cluster, models []model, saved 
 	return before.registered, nil
 }
 
-// loadPart makes the server at a place load what belongs there, and returns the version of its model.
+// loadPart makes the server at p load its part of the models, and returns the version of its new model.
 func (s *Servers) loadPart(ctx context.Context, c Cluster, models []model, p place, as changes.ModelVersion, staged bool) (changes.ModelVersion, error) {
 	addr := p.self.Identity.Addr()
 	if staged {
-		if loaded, err := s.client.Load(ctx, addr, as, strings.NewReader(""), 0); err == nil { // it may have restarted
+		if loaded, err := s.client.Load(ctx, addr, as, strings.NewReader(""), 0); err == nil { // it fails if the server has restarted
 			return loaded, nil
 		}
 	}

@@ -44,7 +44,7 @@ func ReadPart(name, path string) (Part, error) {
 		return p, unloadable(path, err)
 	}
 	if base := filepath.Base(name); serverInName.MatchString(base) {
-		p.server, _ = coord.ParseIdentity(base) // which is zero if the number is no port
+		p.server, _ = coord.ParseIdentity(base) // the identity is zero if the number is not a port
 	}
 	return p, nil
 }
@@ -102,8 +102,8 @@ func (m Merged) ChangePositions(change func(positions.Map) positions.Map) (_ Mer
 	return m, true, nil
 }
 
-// Merge returns the whole model of one or more servers, or an error if servers could not load it.
-// The parts exchange the updates that they had not shared yet, as in a MIX.
+// Merge returns the whole model in the files of one or more servers, or an error if servers could not load it. The parts exchange
+// the updates that they had not shared yet, as in a MIX.
 func Merge(parts []Part) (Merged, error) {
 	parts, err := distinct(parts)
 	if err != nil {
@@ -135,7 +135,7 @@ func Merge(parts []Part) (Merged, error) {
 	return merged, nil
 }
 
-// distinct returns the parts without copies, or an error if they cannot belong to one save of one cluster.
+// distinct returns the parts without duplicates, or an error if they cannot belong to one save of one cluster.
 func distinct(parts []Part) (kept []Part, err error) {
 	first := parts[0]
 	settings, err := config.Parse([]byte(first.system.Config))
@@ -169,8 +169,8 @@ func distinct(parts []Part) (kept []Part, err error) {
 	return kept, nil
 }
 
-// savedLayout returns the ring by which an owner's copy of a row takes precedence, or none if it is unknown.
-// Stat has no copies, and would lose keys to a ring that the file names suggest wrongly.
+// savedLayout returns the layout that decides whose copy of a row takes precedence. It is empty if unknown, and for stat, which
+// has no copies and would lose keys if the file names suggested a wrong ring.
 func savedLayout(c Cluster, parts []Part) manifest.Layout {
 	if !c.keyed() || c.Type == "stat" || slices.ContainsFunc(parts, func(p Part) bool { return !p.identified() }) {
 		return manifest.Layout{}
@@ -187,7 +187,7 @@ type partial interface {
 	Coverage() (stored, total int)
 }
 
-// incompleteness returns why an engine with the data of these parts may lack others, or "".
+// incompleteness returns why e, which has the data of parts, may lack the data of further servers, or "".
 func incompleteness(e engine.Engine, parts []Part) string {
 	const remedy = "name the files of all its servers"
 	if p, ok := e.(partial); ok {
@@ -202,7 +202,6 @@ func incompleteness(e engine.Engine, parts []Part) string {
 	return ""
 }
 
-// fileOf returns the content of a model file.
 func fileOf(system modelfile.System, e engine.Engine) []byte {
 	packed := e.Pack(nil)
 	return append(modelfile.Head(system, packed), packed...)

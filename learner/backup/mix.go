@@ -33,8 +33,8 @@ func mixParts(parts []Part) ([]Part, error) {
 	return mixed, nil
 }
 
-// foldParts returns the combined diff for each mixable, and the versions of the mixables by the name of each part.
-// It merges their positions into a map.
+// foldParts returns the combined diff for each mixable, and the versions of the mixables by the name of each part. It merges the
+// parts' positions in topics into reached.
 func foldParts(parts []Part, reached positions.Map) (folded [][]byte, versions map[string][]uint64, err error) {
 	var folds []engine.Fold
 	versions = map[string][]uint64{}

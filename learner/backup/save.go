@@ -44,7 +44,7 @@ func (s *Servers) Save(ctx context.Context, to *Writer, named []Cluster, w io.Wr
 	if everything {
 		named = all
 	}
-	if s.ZooKeeper != "" { // from which clusters can move one at a time
+	if s.ZooKeeper != "" { // clusters can leave ZooKeeper one at a time, so omit the others
 		all = slices.DeleteFunc(slices.Clone(all), func(c Cluster) bool { return !slices.Contains(named, c) })
 	}
 
@@ -126,7 +126,7 @@ func (s *Servers) Export(ctx context.Context, c Cluster, name string, w io.Write
 	return a.Extract(c, name)
 }
 
-// rest says how to back up the clusters other than some.
+// rest returns advice on how to back up the clusters in all, except for those in without.
 func (s *Servers) rest(all, without []Cluster) string {
 	others := Arguments(slices.DeleteFunc(slices.Clone(all), func(c Cluster) bool { return slices.Contains(without, c) }))
 	switch {
@@ -149,7 +149,7 @@ func Arguments(clusters []Cluster) string {
 	return strings.Join(names, " ")
 }
 
-// report describes the backup of a cluster in this state.
+// report returns the lines that tell the user what the backup of the cluster contains.
 func (s state) report() string {
 	if len(s.registered) == 0 {
 		return s.String() + ": configuration only, because it has never had a server\n"
@@ -212,7 +212,7 @@ func (s *Servers) save(ctx context.Context, c Cluster, to *Writer) (now state, e
 	return now, err
 }
 
-// copyModels is one attempt to add the models of some servers of a cluster, after a MIX.
+// copyModels makes one attempt to add the models of the servers in from to the backup, after a MIX.
 func (s *Servers) copyModels(ctx context.Context, before state, from manifest.Servers, to *Writer) error {
 	get := s.Copy
 	if get == nil {

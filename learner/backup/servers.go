@@ -22,7 +22,7 @@ type Servers struct {
 	client      client
 	unrivaled   map[Cluster]bool // the models that had only their first cluster when Save began
 
-	// Hold is the one that a cluster's manifest must have, so that only its agent saves and loads the model.
+	// Hold is the value that a cluster's manifest must have as its Hold, so that only that agent saves and loads the model.
 	Hold string
 	// Copy, unless it is nil, gets the model of a server for a backup, after the servers have shared their updates.
 	Copy func(ctx context.Context, addr string) ([]byte, error)
@@ -33,7 +33,7 @@ type Servers struct {
 	// Partial lets Save continue after a model has failed, for a partial backup.
 	Partial bool
 
-	// ZooKeeper is the location of the coordination service, if it is one.
+	// ZooKeeper is the location of the coordination service if that is ZooKeeper, and otherwise empty.
 	ZooKeeper string
 	// AcceptLoss allows a backup of ZooKeeper without the parts of servers that are not running.
 	AcceptLoss bool
@@ -49,7 +49,7 @@ type client interface {
 	Close()
 }
 
-// Connect returns the servers that a coordination service has. Close closes the client.
+// Connect returns access to the servers that are registered in c. Close closes the client.
 func Connect(c coord.Coordinator, client *mix.Client) *Servers {
 	return &Servers{coordinator: c, client: client}
 }
@@ -91,8 +91,8 @@ func unrivaledIn(record wanted.Record) map[Cluster]bool {
 
 // locate returns the name that a model has in the coordination tree.
 func (s *Servers) locate(ctx context.Context, model Cluster) (Cluster, error) {
-	// The record has all models, so reading it for each would cost the square of their number. Only the promotion of a
-	// second cluster can move a name.
+	// The record has all models, so reading it for each model would take quadratic time. Only the promotion of a second cluster
+	// can move a name.
 	if s.unrivaled[model] {
 		_, err := s.coordinator.Get(ctx, coord.ConfigPath(model.Type, wanted.Rival(model.Name)))
 		if errors.Is(err, coord.ErrNoNode) {
@@ -134,12 +134,11 @@ func (s *Servers) read(ctx context.Context, model Cluster) (now state, err error
 	}
 	config, _ := get(coord.ConfigPath(c.Type, c.Name))
 	generator, _ := get(coord.IDGeneratorPath(c.Type, c.Name))
-	_, locked := get(coord.MasterLockPath(c.Type, c.Name)) // which every server creates
+	_, locked := get(coord.MasterLockPath(c.Type, c.Name)) // every server creates this node
 	now.config, now.lastID, now.served = string(config.Data), generator.Version, locked || !record.Absent()
 	return now, err
 }
 
-// ping returns an error unless all servers answer.
 func (s *Servers) ping(ctx context.Context, servers manifest.Servers) error {
 	for _, server := range servers {
 		if err := s.client.Ping(ctx, server.Identity.Addr()); err != nil {
@@ -149,8 +148,8 @@ func (s *Servers) ping(ctx context.Context, servers manifest.Servers) error {
 	return nil
 }
 
-// mix makes the servers of a cluster share what they have learned.
-// A MIX succeeds without the servers that end meanwhile, so these are an error.
+// mix makes the servers of a cluster share what they have learned. It fails if a server stops meanwhile, although the MIX itself
+// would succeed.
 func (s *Servers) mix(ctx context.Context, before state) error {
 	if err := s.ping(ctx, before.registered); err != nil {
 		return err
@@ -169,8 +168,8 @@ func (s *Servers) mix(ctx context.Context, before state) error {
 	return after.stillServing(before.registered)
 }
 
-// cutOff returns the addresses of the servers that had no contact with the first one in a MIX. A MIX succeeds without them.
-// Any server may have led the latest one, so it asks all.
+// cutOff returns the addresses of the servers that had no contact with the first server in the latest MIX, which succeeds without
+// them. Any server may have led that MIX, so it asks all.
 func (s *Servers) cutOff(ctx context.Context, servers manifest.Servers) (addrs []string) {
 	// A server that cannot send its status may still send its model, so errors are ignored.
 	first := servers[0].Identity.Addr()
@@ -187,16 +186,15 @@ func (s *Servers) cutOff(ctx context.Context, servers manifest.Servers) (addrs [
 }
 
 const (
-	// retryLimit is how long to wait until all servers take part. Those that were killed are
-	// registered until their session expires.
+	// retryLimit is how long to wait until all servers take part. Killed servers stay registered until their sessions expire.
 	retryLimit = 20 * time.Second
-	// leastAttempts are made even if each takes longer than that.
+	// leastAttempts is the minimum number of attempts, even if they take longer than retryLimit.
 	leastAttempts = 2
 	// firstPause is short, because calls may be waiting for a load.
 	firstPause = 20 * time.Millisecond
 )
 
-// retry repeats an attempt until it succeeds, returns a finalError, or has failed for too long.
+// retry calls attempt until it succeeds, returns a finalError, or has failed for too long.
 func retry(ctx context.Context, attempt func() error) error {
 	began, pauses := time.Now(), wait.Backoff{First: firstPause, Last: time.Second}
 	for n := 1; ; n++ {

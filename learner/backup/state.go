@@ -22,12 +22,12 @@ type state struct {
 	manifest   manifest.Manifest
 	registered manifest.Servers
 	actives    []coord.Identity
-	lastID     int64 // of the id generator
+	lastID     int64 // the last number of the id generator
 
 	cutOff []string // the addresses of registered servers that the MIX before a backup has not reached
 
 	zooKeeper bool
-	absent    []absent.Part // that a backup of ZooKeeper lacks
+	absent    []absent.Part // the parts that a backup of ZooKeeper lacks
 }
 
 // finalError is an error that waiting for a few seconds does not resolve.
@@ -46,8 +46,8 @@ func (c Cluster) divided() bool {
 	return ok && t.Divided
 }
 
-// combined reports whether the whole model is made of those of all servers. Only the owners of a keyword
-// are certain to have all its windows.
+// combined reports whether the whole model must be combined from the models of all servers. That includes burst, where only the
+// owners of a keyword are certain to have all its windows.
 func (c Cluster) combined() bool { return c.divided() || c.Type == "burst" }
 
 // keyed reports whether the data are divided by a ring, and MIX does not carry them.
@@ -106,8 +106,8 @@ func (s state) moving() bool {
 		return !m.Collected(m.Ring.Version)
 	}
 
-	// Owners record no comparison that lacks a member. They send no model before they have made it, except
-	// for one that does not know yet that it was bypassed.
+	// While a member is offline, owners do not record their anti-entropy rounds. They send no model before such a round, unless
+	// they do not know yet that they were bypassed.
 	return slices.ContainsFunc(s.registered, func(x manifest.Server) bool { return m.Ring.Progress[x.ID].Bypassed != 0 })
 }
 
@@ -128,8 +128,7 @@ func (s state) complete(seen manifest.Servers) error {
 	return nil
 }
 
-// unchanged returns an error unless the models that some servers have sent since an earlier state
-// belong together.
+// unchanged returns an error if the cluster has changed since before, so that the models sent by from may not belong together.
 func (s state) unchanged(before state, from manifest.Servers) error {
 	m, was := s.manifest, before.manifest
 	switch {
@@ -151,7 +150,7 @@ func (s state) stillServing(servers manifest.Servers) error {
 	return nil
 }
 
-// hasParts returns an error if a server is away that has loaded a part of the model.
+// hasParts returns an error if a server in loaded has gone offline with its part of the model.
 func (s state) hasParts(loaded manifest.Servers) error {
 	for _, server := range loaded {
 		if s.divided() && s.manifest.Has(server.ID) && !s.registered.Has(server.ID) {
@@ -171,7 +170,7 @@ func (s state) describe() description {
 	return d
 }
 
-// division returns the layout that the cluster has after a load. Its keys are those of owner.
+// division returns the layout that the cluster has after a load. Its maps are keyed by the results of the function owner.
 func (s state) division() (manifest.Layout, error) {
 	if len(s.registered) == 0 {
 		return manifest.Layout{}, ErrNoServers

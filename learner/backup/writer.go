@@ -17,9 +17,9 @@ import (
 	"github.com/jubatus/jubatus-go/learner/disk/modelfile"
 )
 
-// Save writes a backup. saveDatabase writes the database of the coordination service to a path, and
-// saveModels adds models, unless it is nil. If anything fails, an earlier file stays as it is. If Servers.Save has
-// added only some models, the backup gets the name with partialSuffix, and the error says so.
+// Save writes a backup. saveDatabase writes the database of the coordination service to a path, and saveModels adds models,
+// unless it is nil. If anything fails, an earlier file stays as it is. If Servers.Save has added only some models, partialSuffix
+// is appended to the backup's name, and the error says so.
 func Save(name string, saveDatabase func(path string) error, saveModels func(to *Writer) error) error {
 	f, err := files.Create(name, files.Private)
 	if err != nil {
@@ -70,7 +70,7 @@ type Writer struct {
 	contents contents
 }
 
-// entry writes an entry without listing it.
+// entry writes a file to the archive without adding it to the list of contents.
 func (w *Writer) entry(name string, size int64, content io.Reader) error {
 	err := w.tar.WriteHeader(&tar.Header{Typeflag: tar.TypeReg, Name: name, Size: size, Mode: 0o600, ModTime: time.Now()})
 	if err == nil {
@@ -105,7 +105,6 @@ func (w *Writer) add(f listedFile, content io.Reader) error {
 	return err
 }
 
-// database adds a copy of the coordination service's database.
 func (w *Writer) database(path string) error {
 	f, err := os.Open(path)
 	if err != nil {
@@ -119,7 +118,6 @@ func (w *Writer) database(path string) error {
 	return w.add(listedFile{Name: databaseName, Size: info.Size()}, f)
 }
 
-// model adds the packed model of a server.
 func (w *Writer) model(c Cluster, from manifest.Server, config string, model []byte) error {
 	file, size := modelFile(modelfile.System{Time: time.Now().Unix(), Type: c.Type, ID: c.Name, Config: config}, model)
 	return w.add(listedFile{Name: c.String() + "/" + from.Identity.String() + extension, Size: size, Server: from.ID}, file)
@@ -138,7 +136,6 @@ func (w *Writer) mark() (rewind func() error, err error) {
 	}, err
 }
 
-// modelFile returns the content of a model file.
 func modelFile(system modelfile.System, model []byte) (file io.Reader, size int64) {
 	head := modelfile.Head(system, model)
 	return io.MultiReader(bytes.NewReader(head), bytes.NewReader(model)), int64(len(head) + len(model))

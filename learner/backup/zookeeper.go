@@ -18,7 +18,7 @@ const maxServers = 1 << 16
 type Deployment struct {
 	Config  string `json:"config"`
 	Servers int    `json:"servers"`               // 0 if the backup has no model
-	Ports   []int  `json:"proxy_ports,omitempty"` // that its clients called
+	Ports   []int  `json:"proxy_ports,omitempty"` // the ports of the proxies that clients called
 }
 
 // Deployments returns the clusters in a backup of ZooKeeper, also those without a model. Other backups have none.
@@ -37,7 +37,7 @@ func (a *Archive) Deployments() (map[Cluster]Deployment, error) {
 	return all, nil
 }
 
-// deployment returns that of a cluster which has been saved.
+// deployment returns the Deployment of a cluster that has been saved.
 func (s *Servers) deployment(ctx context.Context, saved state) (Deployment, error) {
 	d := Deployment{Config: saved.config, Servers: len(saved.registered)}
 	proxies, err := coord.FetchNodes(ctx, s.coordinator, coord.ProxiesPath(saved.Type))
@@ -49,8 +49,8 @@ func (s *Servers) deployment(ctx context.Context, saved state) (Deployment, erro
 	return d, err
 }
 
-// absentParts returns the parts of a cluster's model whose servers are not running. These are an error
-// unless their loss is accepted.
+// absentParts returns the parts of a cluster's model whose servers are not running. It fails if there are any, unless AcceptLoss
+// is set.
 func (s *Servers) absentParts(ctx context.Context, now state) ([]absent.Part, error) {
 	if s.ZooKeeper == "" {
 		return nil, nil

@@ -18,8 +18,8 @@ type Outcome struct {
 	Err    error
 }
 
-// Execute executes the calls that a commit carries (exclusive lock). It returns their outcomes, and
-// what Replay needs to make the same changes.
+// Execute executes the broadcast calls that a commit carries. It returns their outcomes, and the changes that Replay needs to
+// reproduce them. The caller must hold the exclusive lock.
 func (r *Replica) Execute(calls []engine.Change) (outcomes []Outcome, made []engine.Change) {
 	var recorded recorder
 	for _, call := range calls {
@@ -36,7 +36,7 @@ func (r *Replica) Execute(calls []engine.Change) (outcomes []Outcome, made []eng
 	return outcomes, made
 }
 
-// Replay makes the changes of Execute again (exclusive lock).
+// Replay applies the changes that Execute has returned. The caller must hold the exclusive lock.
 func (r *Replica) Replay(made []engine.Change) (err error) {
 	for _, change := range made {
 		var c engine.Call
@@ -46,7 +46,7 @@ func (r *Replica) Replay(made []engine.Change) (err error) {
 	return err
 }
 
-// handle calls a handler, which finds the model locked already.
+// handle calls the handler of method with a dummy lock, because the model is already locked.
 func (r *Replica) handle(method string, c *engine.Call) error {
 	h := r.handlers()[method]
 	if h == nil {
@@ -58,7 +58,6 @@ func (r *Replica) handle(method string, c *engine.Call) error {
 	return h(c)
 }
 
-// recorder keeps the changes of a call.
 type recorder []engine.Change
 
 func (r *recorder) Changed(c engine.Change) {

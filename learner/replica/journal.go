@@ -8,7 +8,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 )
 
-// Journal keeps the transitions of a replica. *durable.Store implements it, and documents the methods.
+// Journal records the changes of a replica. *durable.Store implements it, and documents the methods.
 type Journal interface {
 	Open(ctx context.Context) error
 	Ready() error

@@ -29,12 +29,12 @@ type Replica struct {
 // Rejoin is how an engine gets back its own data after it has adopted another server's model.
 // With the zero value, its journal is replayed.
 type Rejoin struct {
-	Keeps   bool            // adoption only takes a part of the other model, and leaves own data alone
+	Keeps   bool            // adoption takes only a part of the other model, and keeps the engine's own data
 	Owner   engine.Owner    // saves and restores the data of which this server is an owner; may be nil
 	Compare engine.Rejoiner // repairs owned data from other servers; may be nil
 }
 
-// New returns the replica that consists of these parts. Several may share the same ones.
+// New returns a replica of the engine e. Several replicas may share the same engine, lock and version.
 func New(e engine.Engine, lock *sync.RWMutex, version *changes.ModelVersion) *Replica {
 	stored := positioned.Wrap(e)
 	e = stored.Engine
@@ -48,14 +48,14 @@ func New(e engine.Engine, lock *sync.RWMutex, version *changes.ModelVersion) *Re
 // Version returns the model's version (shared lock).
 func (r *Replica) Version() changes.ModelVersion { return *r.version }
 
-// Current returns the model's version (no lock).
+// Current returns the model's version. It takes the lock itself.
 func (r *Replica) Current() changes.ModelVersion {
 	r.RLock()
 	defer r.RUnlock()
 	return *r.version
 }
 
-// Replace calls commit, unless it is nil, to replace the model by one with a version (exclusive lock).
+// Replace calls commit, unless it is nil, to replace the model, and sets the model's version to v (exclusive lock).
 func (r *Replica) Replace(commit func(), v changes.ModelVersion) {
 	if commit != nil {
 		commit()
@@ -66,8 +66,8 @@ func (r *Replica) Replace(commit func(), v changes.ModelVersion) {
 	*r.version = v
 }
 
-// Adopt calls replace, which locks the model and replaces it by that of another server. It keeps
-// what only this server has, unless that is of another epoch (no lock).
+// Adopt calls replace, which locks the model and replaces it by that of another server. It keeps the data that this server owns,
+// unless the new model is of another epoch. The caller must not hold the lock.
 func (r *Replica) Adopt(replace func()) {
 	owner := r.Rejoin.Owner
 	if owner == nil {
@@ -111,9 +111,9 @@ func (r *Replica) Clear(ctx context.Context, epoch uint64, record func()) error 
 	return nil
 }
 
-// ResetVersions follows a clear that has begun an epoch of the manifest (exclusive lock). Mixables
-// keep their versions when they are cleared, and these differ between servers if a MIX was in
-// progress. The next one would drop the diffs with the lower versions.
+// ResetVersions resets the mixables' versions after a clear that has begun an epoch of the manifest (exclusive lock). Mixables
+// keep their versions when they are cleared, and these differ between servers if a MIX was in progress. The next MIX would then
+// drop the diffs with the lower versions.
 func (r *Replica) ResetVersions() {
 	for _, m := range r.Engine.Mixables() {
 		if v, ok := m.(engine.VersionResetter); ok {
@@ -122,22 +122,21 @@ func (r *Replica) ResetVersions() {
 	}
 }
 
-// Invalidate records that the model lacks changes which its version claims, so that no other
-// server's model is the same or older (exclusive lock). name is one that no other model has, or 0.
+// Invalidate records that the model lacks changes which its version claims, so that no other server's model is the same or older
+// (exclusive lock). name must be a name that no other model has, or 0.
 func (r *Replica) Invalidate(name uint64) {
 	*r.version = changes.ModelVersion{Name: name, Epoch: r.version.Epoch}
 }
 
-// Mix calls put to add the result of a MIX, which leads to the next version unless put reports
-// that it has changed nothing (exclusive lock).
+// Mix calls put to add the result of a MIX, and sets the version to next if put has changed the model (exclusive lock).
 func (r *Replica) Mix(next changes.ModelVersion, put func() (touched bool)) {
 	if put() {
 		*r.version = next
 	}
 }
 
-// MixedInPart follows a Mix that has left out a part of the result (exclusive lock). It makes the model older than those
-// with the whole result, so that the server copies one of them even after a restart. name is as for Invalidate.
+// MixedInPart records that Mix has left out a part of the result (exclusive lock). It makes the model older than those with the
+// whole result, so that the server copies one of them even after a restart. name is as for Invalidate.
 func (r *Replica) MixedInPart(before changes.ModelVersion, name uint64) {
 	r.version.Name, r.version.Mixes = name, before.Mixes
 }

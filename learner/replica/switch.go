@@ -2,31 +2,31 @@ package replica
 
 import "context"
 
-// Retention says for how long a model that is set aside stays.
+// Retention says how long a model that is set aside is kept.
 type Retention uint8
 
 // The retentions.
 const (
-	Previous Retention = iota + 1 // until there are two later ones
-	Brief                         // until the next one; for a model that only a part of a command has had
+	Previous Retention = iota + 1 // until two later models are set aside
+	Brief                         // until the next Brief model; for one that existed only during a command
 	Unmerged                      // until the user deletes it
 )
 
 // Aside is a state directory with a model that has been replaced.
 type Aside struct {
 	Dir string // empty if the model had learned nothing
-	// Shared is set if its journal continues with the records of the present model, because the disk was full.
+	// Shared is set if the directory's journal continues with the records of the current model, because the disk was full.
 	Shared bool
 }
 
-// Switch replaces a model.
+// Switch describes the replacement of a model.
 type Switch struct {
-	// File has exactly the new model and the server's configuration. It is in the state directory, and becomes a
-	// checkpoint, so that updates wait for no copy of the model. It may be empty.
+	// File is the path of a model file with exactly the new model and the server's configuration, or empty. It is in the state
+	// directory, and becomes a checkpoint, so that updates need not wait for a copy of the model.
 	File string
-	Size int // of the model
+	Size int // the size of the new model
 
-	Keep   Retention // for the present model; 0 if it is not set aside
+	Keep   Retention // how long to keep the current model; 0 if it is not set aside
 	Before func()    // is called when no update changes the present model anymore; may be nil
 	Commit func()    // replaces the model, which is locked
 }
@@ -37,7 +37,7 @@ type Switcher interface {
 	Retire(ctx context.Context, keep Retention) (Aside, error)
 }
 
-// SwitcherOf returns the one for a journal.
+// SwitcherOf returns the Switcher for j.
 func SwitcherOf(j Journal) Switcher {
 	if s, ok := j.(Switcher); ok {
 		return s

@@ -55,7 +55,7 @@ func Write(dir string, next uint64, system modelfile.System, packed, rest []byte
 	return nil
 }
 
-// Adopt is like Write for a model file in the directory that is on disk already. It renames that.
+// Adopt is like Write, but renames an existing model file in dir instead of writing one.
 func Adopt(dir string, next uint64, model string, rest []byte) error {
 	system, _ := modelfile.Describe(model) // a file that cannot be read is reported when it is loaded
 	if err := writeState(dir, next, stateVersion(system), rest); err != nil {
@@ -123,7 +123,7 @@ func State(dir string, next uint64) ([]byte, error) {
 	return content[headerSize:], nil
 }
 
-// readState returns the content of the file with the state, which is intact.
+// readState returns the content of a checkpoint's state file, or an error if it is damaged.
 func readState(dir string, next uint64) ([]byte, error) {
 	content, err := files.Read(path(dir, next, states), maxState)
 	if err != nil {
@@ -150,7 +150,7 @@ func Keep(dir string, newest int) (oldest uint64, err error) {
 	}
 	if len(list) > newest {
 		for _, next := range list[newest:] {
-			// A model without a state would not be a checkpoint, so it goes first.
+			// Delete the model first, because a model file without its state would look like a damaged checkpoint.
 			if err := errors.Join(os.Remove(path(dir, next, models)), os.Remove(path(dir, next, states))); err != nil {
 				return 0, fmt.Errorf("delete an old checkpoint: %w", err)
 			}
@@ -174,7 +174,7 @@ func SetAside(dir string, next uint64) error {
 	return nil
 }
 
-// RemoveRemains deletes what a process that was killed while it wrote a checkpoint has left.
+// RemoveRemains deletes the incomplete files of a process that was killed while it wrote a checkpoint.
 func RemoveRemains(dir string) error {
 	if err := files.RemoveRemains(filepath.Join(dir, prefix)); err != nil {
 		return err

@@ -12,7 +12,7 @@ import (
 // Info describes a checkpoint.
 type Info struct {
 	Next uint64 // number of the first record that it does not contain
-	Size int64  // of the model's file
+	Size int64  // the size of the model file
 	modelfile.System
 }
 
@@ -29,7 +29,7 @@ func Describe(dir string, next uint64) (Info, error) {
 	return Info{next, file.Size(), system}, nil
 }
 
-// Config returns the configuration of the newest readable checkpoint with a type of model, or false if there is none.
+// Config returns the configuration of the newest readable checkpoint whose model has the type typ, or false if there is none.
 func Config(dir, typ string) (text string, ok bool) {
 	list, _ := List(dir) //nolint:errcheck // a directory that cannot be listed has no readable checkpoint
 	for _, next := range list {

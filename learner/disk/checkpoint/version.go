@@ -29,8 +29,8 @@ const (
 	delaysVersion = 3
 )
 
-// stateVersion returns the lowest version that describes the state of a model, so that earlier releases open all that
-// they can.
+// stateVersion returns the lowest format version that can express a model's state, so that earlier releases can open it if
+// possible.
 func stateVersion(system modelfile.System) byte {
 	cfg, err := config.Parse([]byte(system.Config))
 	if err != nil {
@@ -111,7 +111,6 @@ func versionAt(f *os.File, offset int64) uint64 {
 	return version
 }
 
-// readAt returns up to n bytes at an offset.
 func readAt(f *os.File, offset int64, n int) []byte {
 	b := make([]byte, n)
 	n, _ = f.ReadAt(b, offset) //nolint:errcheck // a short result is no later version

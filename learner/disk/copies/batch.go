@@ -1,9 +1,9 @@
 // Package copies keeps a server's acknowledged updates on a second machine until MIX has made them safe.
 //
-// Before an update is answered, its journal record goes from the server's [Outbox] to the [Store] of a holder on another
-// machine. Nearly all copies are never read. But if a MIX lacks the first server, the holder borrows them: it replays
-// them, and claims their incarnation and numbers in its next diff. Version vectors then keep them from counting twice, whether
-// or not their server returns, so nobody has to decide whether that is dead. docs/internals/mix.md has the rules.
+// Before an update is answered, its journal record goes from the server's [Outbox] to the [Store] of a holder on another machine.
+// Nearly all copies are never read. But if a MIX lacks the first server, the holder borrows them: it replays them, and claims
+// their incarnation and numbers in its next diff. Version vectors then keep them from counting twice, whether or not their server
+// rejoins, so no failure detection is needed. docs/internals/mix.md has the rules.
 package copies
 
 import (
@@ -12,9 +12,9 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// Origin says which server has made some updates, and to which model.
+// Origin identifies the server that has made a series of updates, and the epoch of its model.
 type Origin struct {
-	Server      string // its id
+	Server      string // the server's id in the roster
 	Incarnation uint64 // see package changes
 	Epoch       uint64
 }

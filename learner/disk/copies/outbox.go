@@ -20,7 +20,7 @@ type Holders interface {
 	Hold(ctx context.Context, addr string, b Batch) (has uint64, err error)
 }
 
-// Journal is where the updates of an Outbox come from.
+// Journal is the source of an Outbox's updates.
 type Journal interface {
 	// Pause keeps calls from changing the model, once those in progress have ended.
 	Pause(ctx context.Context) (resume func())
@@ -40,14 +40,14 @@ const (
 	// retryPause is the time between the beginnings of two attempts while there are neither updates nor a holder that answers.
 	retryPause = time.Second
 
-	// fullBatch is the size from which a batch is sent although no call waits for it yet.
+	// fullBatch is the size at which a batch is sent although no call waits for it yet.
 	fullBatch = 1 << 20
 
 	// maxPending limits the memory for updates that wait to be sent. Beyond it, they are read from the journal again.
 	maxPending = 32 << 20
 )
 
-// transferTime returns how long a slow network needs for some bytes.
+// transferTime returns how long a slow network needs for the given number of bytes.
 func transferTime(bytes int) time.Duration {
 	const bytesPerSecond = 20 << 20
 	return time.Duration(bytes) * time.Second / bytesPerSecond
@@ -68,14 +68,14 @@ type Outbox struct {
 	// open counts the calls in progress that no batch may divide.
 	open int
 
-	// attempted is the last update of the latest attempt that has ended, with or without success. ended is closed when
-	// the next one does. sending is the size of the one in progress.
+	// attempted is the number of the last update in the latest finished attempt, successful or not. ended is closed when the next
+	// attempt finishes. sending is the size of the batch in flight.
 	attempted uint64
 	ended     chan struct{}
 	sending   int
 
-	// failure is why the latest attempt has failed, or nil. silent is set from when a call has given up waiting until an
-	// attempt ends in time or succeeds. No call waits meanwhile.
+	// failure is why the latest attempt has failed, or nil. silent is set from the time a call gives up waiting until an attempt
+	// succeeds or ends in time. No call waits while it is set.
 	failure error
 	silent  bool
 }
@@ -106,7 +106,7 @@ func (o *Outbox) Add(from Origin, number uint64, parts ...[]byte) {
 	}
 }
 
-// KeepTogether makes sure that a batch has all or none of the records of a call, which ends with end.
+// KeepTogether makes sure that a batch has all or none of the records that are added until end is called.
 func (o *Outbox) KeepTogether() (end func()) {
 	count := func(n int) {
 		o.mu.Lock()
@@ -129,8 +129,8 @@ func (o *Outbox) Flush() (last uint64) {
 	return o.pending.Last
 }
 
-// Await returns when a holder has the updates up to last on its disk. It also returns if all candidates have failed or
-// are silent. SingleCopy then says so.
+// Await returns when a holder has the updates up to last on its disk. It also returns if all possible holders have failed or are
+// silent, which SingleCopy then reports.
 func (o *Outbox) Await(last uint64) {
 	var limit <-chan time.Time
 	for {
@@ -224,8 +224,8 @@ func (o *Outbox) Run(ctx context.Context) {
 	}
 }
 
-// take removes the pending batch, and returns it with the number of its epoch's first update. spare becomes the buffer of
-// the next one. It does nothing, and needed is false, if a holder has everything.
+// take removes the pending batch, and returns it with the number of its epoch's first update. spare becomes the buffer of the
+// next batch. It does nothing, and needed is false, if a holder has everything.
 func (o *Outbox) take(ctx context.Context, spare []byte) (b Batch, begin uint64, needed bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -260,8 +260,8 @@ func (o *Outbox) attempt(ctx context.Context, b Batch, begin uint64) error {
 	return err
 }
 
-// transfer brings the holder with an address up to the end of b. A new holder lacks the updates since its last MIX, and
-// gets them from the journal.
+// transfer sends the holder at addr all updates that it lacks, up to the end of b. A new holder lacks the updates since its last
+// MIX, which are read from the journal.
 func (o *Outbox) transfer(ctx context.Context, addr string, b Batch, begin uint64) error {
 	has, err := o.hold(ctx, addr, b)
 	if err != nil || has >= b.Last {

@@ -16,7 +16,7 @@ type span struct {
 // spans is the index of a store, in the order of its log.
 type spans []span
 
-// with returns the index after the log's record with a number has stored b. segment is the first record of its segment.
+// with returns the index after b was stored as the given record of the log. segment is the first record of that record's segment.
 func (all spans) with(b Batch, record, segment uint64) spans {
 	for i := len(all) - 1; i >= 0 && all[i].first >= segment; i-- {
 		if s := &all[i]; s.Origin == b.Origin {
@@ -30,12 +30,12 @@ func (all spans) with(b Batch, record, segment uint64) spans {
 	return append(all, span{b.Origin, b.After, b.Last, record})
 }
 
-// continuedBy reports whether b follows on a stored batch.
+// continuedBy reports whether b continues a stored batch without a gap.
 func (all spans) continuedBy(b Batch) bool {
 	return slices.ContainsFunc(all, func(s span) bool { return s.Origin == b.Origin && s.after <= b.After && b.After <= s.last })
 }
 
-// reach returns the changes that a model would have with all copies that follow on its own without a gap.
+// reach returns the changes that model would have after replaying all copies that continue it without a gap.
 func (all spans) reach(model changes.ModelVersion) changes.VersionVector {
 	has := model.Changes.Union(nil)
 	for grown := true; grown; {
@@ -49,7 +49,7 @@ func (all spans) reach(model changes.ModelVersion) changes.VersionVector {
 	return has
 }
 
-// needed returns the spans that some model of a cluster may lack and could use. model is that of the holder.
+// needed returns the spans that a model of the cluster may lack and could use. model is the holder's model version.
 func (all spans) needed(mark changes.LowWaterMark, model changes.ModelVersion) spans {
 	reach := all.reach(model)
 	return slices.DeleteFunc(slices.Clone(all), func(s span) bool {

@@ -16,10 +16,10 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// Folder is the subdirectory of a state directory in which a Store keeps its log. That is a journal of batches.
+// Folder is the subdirectory of a state directory in which a Store keeps its log, a journal of batches.
 const Folder = "copies"
 
-// maxSegment is the size from which the log begins another segment, so that reading recent copies takes little time.
+// maxSegment is the size at which the log begins another segment, so that reading recent copies takes little time.
 const maxSegment = 32 << 20
 
 // Store has the copies of other servers' updates. Its methods may be called concurrently.
@@ -39,13 +39,13 @@ type Store struct {
 	written int64
 }
 
-// NewStore returns the store of a state directory, which must be opened. It calls observe for each update that it finds
-// or receives, one at a time.
+// NewStore returns the store of a state directory. The caller must call Open. The store calls observe for each update that it
+// finds or receives, one at a time.
 func NewStore(state string, mode journal.Sync, observe func(from Origin, record []byte)) *Store {
 	return &Store{dir: filepath.Join(state, Folder), mode: mode, observe: observe, arrived: make(chan struct{}, 1)}
 }
 
-// Open reads which copies there are.
+// Open indexes the copies that are on disk.
 func (s *Store) Open() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -90,7 +90,7 @@ func (s *Store) load() error {
 	return err
 }
 
-// note adds b, the log's record with a number, to the index.
+// note adds b, which is the given record of the log, to the index.
 func (s *Store) note(b Batch, number uint64) {
 	s.index = s.index.with(b, number, s.segment)
 	_ = b.each(func(_ uint64, record []byte) error { // ReadBatch has found no error
@@ -103,10 +103,10 @@ func (s *Store) note(b Batch, number uint64) {
 // Arrived returns a channel that receives after the store has found or received copies.
 func (s *Store) Arrived() <-chan struct{} { return s.arrived }
 
-// Hold stores a batch, unless the holder lacks updates before it. It returns the number up to which the holder then has
-// the updates of that incarnation and epoch. The result is as safe as the mode demands.
+// Hold stores a batch, unless the holder lacks earlier updates. It returns the number up to which the holder then has the updates
+// of that incarnation and epoch. The batch is as durable as the store's sync mode demands.
 //
-// model returns the version of the holder's model. It is only called if the batch follows on no copy.
+// model returns the version of the holder's model. It is only called if the batch continues no stored copy.
 func (s *Store) Hold(b Batch, model func() (changes.ModelVersion, error)) (has uint64, err error) {
 	s.mu.Lock()
 	continued := b.After == 0 || s.index.continuedBy(b)
@@ -215,7 +215,7 @@ func (s *Store) Read(model changes.ModelVersion, incarnation uint64, do func(fro
 	return err
 }
 
-// Prune deletes the copies that no model of the cluster needs. model is that of the holder.
+// Prune deletes the copies that no model of the cluster needs. model is the holder's model version.
 func (s *Store) Prune(mark changes.LowWaterMark, model changes.ModelVersion) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

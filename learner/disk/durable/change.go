@@ -159,7 +159,8 @@ func (r *restorer) updateColumnDeclarations() (changed bool, err error) {
 	state := r.rec.declarations
 	learned := state.Present().Value
 
-	// The servers of a cluster must all read data alike, whichever of them have learned a column. "jubatus model update" checks for them.
+	// All servers of a cluster must read data alike, whichever of them has learned a column. So "jubatus model update" makes this
+	// check for clusters.
 	if r.Cluster == "" {
 		if err := declarations.Check(r.Engine, declared.Added(r.Service.Type, learned, r.Config)); err != nil {
 			return false, err

@@ -197,7 +197,6 @@ func (c *checkpointer) trackReplayStats() (done func(read int64)) {
 	}
 }
 
-// removeIncompleteCheckpoints deletes the files of checkpoints that were not completed.
 func (c *checkpointer) removeIncompleteCheckpoints() error {
 	if err := errors.Join(checkpoint.RemoveRemains(c.Dir), os.RemoveAll(c.childProcessDir())); err != nil {
 		return fmt.Errorf("delete an incomplete checkpoint: %w", err)
@@ -210,7 +209,7 @@ type Origin struct {
 	// Cluster is the name of the server's cluster, or empty if it was standalone.
 	Cluster string
 
-	// CompatibilityMode and Shared are the values that Options.CompatibilityMode and Options.Version had when the checkpoint was written.
+	// CompatibilityMode and Version are the values of the Options with these names when the checkpoint was written.
 	CompatibilityMode bool
 	Version           changes.ModelVersion
 

@@ -132,7 +132,7 @@ func (c *checkpointer) runWorker(ctx context.Context) {
 	period := min(time.Second, c.Period)
 	tick := time.NewTicker(period)
 	defer tick.Stop()
-	var changed <-chan struct{} // nil unless the worker is idle
+	var changed <-chan struct{} // receives after a journal record; nil unless the worker is idle
 	for retry := (time.Time{}); ; {
 		select {
 		case <-ctx.Done():
@@ -195,12 +195,10 @@ func (c *checkpointer) ensureCurrentCheckpoint(ctx context.Context) error {
 
 var errIncomplete = errors.New("the model lacks changes of this server, or has unshared ones of another")
 
-// isLastCheckpointCurrent reports whether the last checkpoint has the present model.
 func (c *checkpointer) isLastCheckpointCurrent() bool {
 	return !c.rec.isModelUnjournaled() && c.rec.journal.Stats().Next == c.last.Load().nextRecord && !c.hasMixedSinceCheckpoint() && !c.hasUnreplayableChanges()
 }
 
-// shouldWriteCheckpoint reports whether a checkpoint should be written now.
 func (c *checkpointer) shouldWriteCheckpoint(now time.Time) bool {
 	last, stats := c.last.Load(), c.rec.journal.Stats()
 	urgent := c.rec.isModelUnjournaled() || c.hasSharedBorrowedChanges()
@@ -211,13 +209,12 @@ func (c *checkpointer) shouldWriteCheckpoint(now time.Time) bool {
 		last.isNextCheckpointNearMemoryLimit(stats.Bytes, memoryAtLastGC()) && last.isNextCheckpointNearMemoryLimit(stats.Bytes, measureMemory())
 }
 
-// hasMixedSinceCheckpoint reports whether MIX has changed the model since the last checkpoint.
 func (c *checkpointer) hasMixedSinceCheckpoint() bool {
 	return c.Cluster != "" && !maps.Equal(c.rec.replica.Current().Changes, c.last.Load().mixedChanges)
 }
 
 // hasSharedBorrowedChanges reports whether a MIX has shared borrowed changes since the last checkpoint. Until the next
-// one, a restart would lose the results of that MIX and all later ones.
+// checkpoint, a restart would lose the results of that MIX and of all later ones.
 func (c *checkpointer) hasSharedBorrowedChanges() bool {
 	return c.last.Load().unreplayableChanges < c.rec.borrowedShared.Load()
 }

@@ -49,8 +49,8 @@ func (c *checkpointer) chooseWriterAndCheckpoint(ctx context.Context, child bool
 	// checkpoint might otherwise be no newer than the last one.
 	c.awaitEndOfMix(ctx)
 
-	// The checkpoint of a child process is verified by comparing model versions. A model that came from the original
-	// Jubatus (Foreign) has no version, so this process must copy it.
+	// The checkpoint of a child process is verified by comparing model versions. A model that came from the original Jubatus has
+	// an Unknown version, so this process must copy it.
 	replayable := !c.rec.isModelUnjournaled() && !c.hasSharedBorrowedChanges()
 	if child && c.Checkpoint != nil && replayable && !c.rec.replica.Current().Unknown {
 		if written, m := c.rec.journal.Stats().Bytes, measureMemory(); c.last.Load().shouldUseChildProcess(written, m) {

@@ -79,7 +79,6 @@ func (d *stateDirectory) chooseAndLock() error {
 	return d.createAndLock()
 }
 
-// recoveryAdviceText returns the advice that ends each message about a directory that was set aside.
 func (d *stateDirectory) recoveryAdviceText() string {
 	if d.Service.Divided {
 		return "To use its model, write it and those of the other servers to files with jubatus journal --output, and load them all with one jubatus cluster load"

@@ -23,14 +23,15 @@ func (r *journalRecorder) startCopying(ctx context.Context) {
 	r.stopCopying = wait.Go(ctx, r.outbox.Run)
 }
 
-// isCopied reports whether the records of a method need a holder. All servers get the others anyway.
+// isCopied reports whether the records of a method need a holder. MIX results and broadcasts reach all servers anyway.
 func (r *journalRecorder) isCopied(method string) bool {
 	m, known := r.Service.Method(method)
 	forAllServers := known && m.Routing == service.Broadcast
 	return method != "" && !IsMix(method) && !forAllServers
 }
 
-// copyIfNeeded passes the journal's record with a number to the outbox. The caller must hold the model's lock.
+// copyIfNeeded passes the journal record with the given number to the outbox, if it needs a holder. The caller must hold the
+// model's lock.
 func (r *journalRecorder) copyIfNeeded(method string, number uint64, parts ...[]byte) {
 	if r.outbox != nil && r.isCopied(method) {
 		from := copies.Origin{Server: r.serverID, Incarnation: r.incarnationID, Epoch: r.Version.Epoch}
@@ -60,7 +61,7 @@ func (s *Store) SingleCopy() error {
 	return s.outbox.SingleCopy()
 }
 
-// KeepTogether is called at the beginning of a call of which a holder must borrow everything or nothing.
+// KeepTogether makes a holder receive either all or none of the records that are journaled until end is called.
 func (r *journalRecorder) KeepTogether() (end func()) {
 	if r.outbox == nil {
 		return func() {}

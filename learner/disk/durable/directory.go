@@ -47,7 +47,6 @@ func (d *stateDirectory) acquire(ctx context.Context) error {
 	}
 }
 
-// createAndLock creates the directory if it does not exist, and locks it.
 func (d *stateDirectory) createAndLock() (err error) {
 	if err := os.MkdirAll(d.Dir, 0o700); err != nil {
 		return fmt.Errorf("create the state directory: %w", err)

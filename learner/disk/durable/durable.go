@@ -63,7 +63,7 @@ type Options struct {
 	Service *service.Service
 	Engine  engine.Engine
 
-	// Model guards Engine and Shared.
+	// Model guards Engine and Version.
 	Model *sync.RWMutex
 
 	// Config is the engine's configuration, and Text its JSON text.
@@ -79,8 +79,8 @@ type Options struct {
 	// checkpoint stores them.
 	BestEffort bool
 
-	// CompatibilityMode is set if some servers of the cluster may run the original C++ Jubatus, as in engine.Env.CompatibilityMode. It is
-	// recorded in each checkpoint.
+	// CompatibilityMode is set if some servers of the cluster may run the original C++ Jubatus, as in engine.Env. It is recorded
+	// in each checkpoint.
 	CompatibilityMode bool
 	// Mixing returns the functions that replay a recorded MIX on the given engine.
 	Mixing func(engine.Engine) Mixing
@@ -97,15 +97,15 @@ type Options struct {
 	// for a server whose model is never replaced by that of another server.
 	First func(ctx context.Context) (changes.ModelVersion, error)
 
-	// Holders, if it is not nil, are the servers on other machines that store copies of this server's updates. This
-	// server then also stores theirs. It needs Ring and Floor.
+	// Holders, if it is not nil, are the servers on other machines that store copies of this server's updates. This server then
+	// also stores theirs. It needs Ring and LowWaterMark.
 	Holders copies.Holders
 
 	// Build returns an engine for an earlier configuration, so that a journal that was written with that configuration
 	// can be replayed. If Build is nil, the configuration must not change.
 	Build func(*config.Value) (engine.Engine, error)
-	// Checkpoint runs a child process that calls Repeat on a Store with the directory dir. If it is nil, calls wait
-	// while large models are copied.
+	// Checkpoint runs a child process that calls Replay on a Store with the directory dir. If it is nil, calls wait while large
+	// models are copied.
 	Checkpoint func(ctx context.Context, dir string) error
 	// Arrays is set if the model consists of flat arrays, so that copying it costs much less than replaying the
 	// journal. The child process of Options.Checkpoint is then only used for Store.Snapshot.
@@ -128,7 +128,7 @@ type Store struct {
 	openError atomic.Pointer[error]
 }
 
-// New returns a store with the options o. It does not touch the directory until Open, Restore or Repeat.
+// New returns a store with the options o. It does not touch the directory until Open, Restore or Replay.
 func New(o Options) *Store {
 	o.Period, o.Version = cmp.Or(o.Period, checkpointPeriod), cmp.Or(o.Version, new(changes.ModelVersion))
 	if o.Locked == nil {
@@ -171,7 +171,7 @@ func (s *Store) Open(ctx context.Context) error {
 	}
 }
 
-// tryOpen tries once to open the state directory. Open may repeat it after a disk error.
+// tryOpen tries once to open the state directory. Open may retry it after a disk error.
 func (s *Store) tryOpen(ctx context.Context) error {
 	if err := s.directory.acquire(ctx); err != nil {
 		return err
@@ -245,9 +245,9 @@ func (s *Store) Clear(ctx context.Context, epoch uint64) error {
 	return s.checkpointer.runExclusively(ctx, func() error { return s.journalRecorder.clear(ctx, epoch) })
 }
 
-// ClearOutdated clears the model if Options.Floor shows that the cluster's model was cleared or replaced while this
-// server was away. It does nothing unless the engine is an engine.Keeper, which keeps its own data when it adopts
-// another server's model. Other engines lose their outdated data in the adoption anyway.
+// ClearOutdated clears the model if the low-water mark shows that the cluster's model was cleared or replaced while this server
+// was away. It does nothing unless the engine is an engine.Keeper, which keeps its own data when it adopts another server's
+// model. Other engines lose their outdated data in the adoption anyway.
 func (s *Store) ClearOutdated(ctx context.Context) error {
 	if !s.replica.Rejoin.Keeps || s.LowWaterMark == nil {
 		return nil

@@ -105,7 +105,6 @@ func (g *updateGate) shut(ctx context.Context, parts bool) error {
 	}
 }
 
-// runWhileShut calls do while the gate is shut.
 func (g *updateGate) runWhileShut(ctx context.Context, do func() error) error {
 	if err := g.shut(ctx, false); err != nil {
 		return err
@@ -129,7 +128,6 @@ func (g *updateGate) tryShut(attempt time.Duration, parts bool) bool {
 	return false
 }
 
-// open lets calls enter again.
 func (g *updateGate) open() {
 	g.inside.Unlock()
 	g.endCloseAttempt()

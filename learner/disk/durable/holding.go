@@ -42,10 +42,10 @@ func (r *journalRecorder) openHeldCopies() error {
 	return os.Rename(dir, aside)
 }
 
-// Holds reports whether the server sends and stores copies of updates.
+// Holds reports whether the server sends and stores copies of updates, which needs Options.Holders.
 func (s *Store) Holds() bool { return s.Holders != nil }
 
-// Hold is copies.Store.Hold, and needs Holds. current returns an error unless the model is the cluster's latest.
+// Hold calls copies.Store.Hold. Holds must be true. current returns an error unless the model is the cluster's latest.
 func (s *Store) Hold(b copies.Batch, current func() error) (has uint64, err error) {
 	defer s.Writes.End(s.Writes.Begin())
 	return s.held.Hold(b, func() (changes.ModelVersion, error) {
@@ -56,10 +56,11 @@ func (s *Store) Hold(b copies.Batch, current func() error) (has uint64, err erro
 	})
 }
 
-// CopiesArrived returns a channel that receives after Hold. It needs Holds.
+// CopiesArrived returns a channel that receives after Hold. Holds must be true.
 func (s *Store) CopiesArrived() <-chan struct{} { return s.held.Arrived() }
 
-// Owed returns the runs of which the server has copies that no MIX has brought, each with the number of its last copy.
+// Owed returns the incarnations of which the server holds copies that no MIX has added to its model, each with the number of its
+// last copy.
 func (s *Store) Owed() changes.VersionVector {
 	if !s.Holds() || !s.restored.Load() {
 		return nil
@@ -78,7 +79,7 @@ func (r *journalRecorder) Borrowed() changes.VersionVector {
 	return nil
 }
 
-// Borrow replays the copies of a run that the model lacks, and returns their number. Own then includes them. No diff may
+// Borrow replays the copies of an incarnation that the model lacks, and returns their number. Own then includes them. No diff may
 // be made or added meanwhile.
 func (s *Store) Borrow(ctx context.Context, incarnation uint64) (replayed int, err error) {
 	err = s.checkpointer.runExclusively(ctx, func() error {
@@ -133,8 +134,8 @@ func (s *Store) replayCopy(ctx context.Context, server string, number uint64, re
 	return s.restorer.replayRecord(context.WithoutCancel(ctx), number, record, calls)
 }
 
-// HeldPositions returns how far the copies of an epoch have learned topics. Those records will reach the model even if
-// their server is lost, so no consumer must send them again.
+// HeldPositions returns the positions in topics that the held copies of an epoch have reached. Those records will reach the model
+// even if their server is lost, so no consumer must send them again.
 func (s *Store) HeldPositions(epoch uint64) positions.Map { return s.heldPositions.of(epoch) }
 
 // copiedPositions has the positions in the copies of the latest epoch.

@@ -111,5 +111,5 @@ func (r *journalRecorder) firstRecordToKeep(from uint64, kept changes.VersionVec
 	return from, nil
 }
 
-// lowWaterMarkTimeout is how long a checkpoint waits for Options.Floor to say which journal records may be deleted.
+// lowWaterMarkTimeout is how long a checkpoint waits for Options.LowWaterMark to say which journal records may be deleted.
 const lowWaterMarkTimeout = 10 * time.Second

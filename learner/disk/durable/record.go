@@ -65,7 +65,6 @@ func readRecord(content []byte) (c engine.Change, audited bool, err error) {
 	return c, audited, nil
 }
 
-// invalidRecordError returns the error for a record that cannot be read.
 func invalidRecordError(content []byte) error {
 	r := mpack.NewReader(content)
 	d := mpack.Decode(&r)

@@ -81,8 +81,8 @@ type journalRecorder struct {
 	// setChangeRefusalReason.
 	unsavedModelErr atomic.Pointer[error]
 
-	// outbox sends the copies of this server's updates, until stopCopying. held has those of other servers. Both are nil
-	// without Options.Holders.
+	// outbox sends the copies of this server's updates, until stopCopying is called. held stores the copies of other servers'
+	// updates. Both are nil without Options.Holders.
 	outbox        *copies.Outbox
 	stopCopying   func()
 	serverID      string
@@ -117,7 +117,7 @@ func (r *journalRecorder) open(next uint64, sent, imported bool) (err error) {
 	return nil
 }
 
-// close reverses open and startCopying.
+// close stops sending copies, and closes the journal and the store of held copies.
 func (r *journalRecorder) close() error {
 	if r.Holders == nil {
 		return r.journal.Close()
@@ -200,8 +200,8 @@ func (r *journalRecorder) isModelUnjournaled() bool {
 	return r.unsavedModelErr.Load() != nil || r.journal.Broken()
 }
 
-// isModelUnfitForCheckpoint reports whether the model must not be stored: it lacks changes that the journal has, or has
-// borrowed ones that a restart would take for this server's own.
+// isModelUnfitForCheckpoint reports whether the model must not be stored: it lacks changes that the journal has, or has borrowed
+// changes that a restart would mistake for this server's own.
 func (r *journalRecorder) isModelUnfitForCheckpoint() bool {
 	return r.modelLacksChanges.Load() || r.borrowed.Load() != nil
 }

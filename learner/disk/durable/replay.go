@@ -211,8 +211,8 @@ func (r *restorer) replayMissingChanges(ctx context.Context) (repeated int, err 
 		return 0, err
 	}
 	defer v.Close()
-	// The oldest records that the model lacks may have been deleted already. That happens if all models were once
-	// required to contain them (Options.Floor), and that requirement was relaxed later.
+	// The oldest records that the model lacks may have been deleted already. That happens if the low-water mark once demanded
+	// them, and was lowered later.
 	if first := v.First(); from < first {
 		r.Log.Warn(fmt.Sprintf("the model of the other server lacks up to %d changes that are no longer in the journal", first-from))
 		from = first

@@ -28,7 +28,6 @@ type restorer struct {
 
 	purpose restorePurpose
 
-	// call is reused for each replayed call.
 	call engine.Call
 
 	// originCluster is the cluster that has written the loaded checkpoint.

@@ -40,7 +40,6 @@ func (s *Store) Ready() error {
 	return cmp.Or(s.pendingOpenError(), s.restorer.replayInProgressError())
 }
 
-// pendingOpenError returns the disk error because of which Open is waiting, or nil.
 func (s *Store) pendingOpenError() error {
 	if p := s.openError.Load(); p != nil && s.last.Load() == nil {
 		return *p

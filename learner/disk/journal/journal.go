@@ -57,7 +57,6 @@ func segmentAt(dir string, first uint64) segment {
 	return segment{filepath.Join(dir, fmt.Sprintf(prefix+"%016d", first)), first}
 }
 
-// segments returns the segments in a directory in order.
 func segments(dir string) ([]segment, error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
@@ -105,7 +104,7 @@ func readHeader(b []byte) (header, error) {
 	return header{field(1), field(2), field(3), field(4), field(5)}, nil
 }
 
-// currentBoot identifies the time since the machine started. It is 0 if that is not possible.
+// currentBoot returns a hash of the machine's boot id, or 0 if that cannot be read.
 func currentBoot() uint64 {
 	id, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	if err != nil {

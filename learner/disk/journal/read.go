@@ -16,7 +16,7 @@ import (
 type DamagedError struct {
 	Path   string
 	Offset int64
-	Number uint64 // of the first record that cannot be read
+	Number uint64 // the number of the first record that cannot be read
 	Reason string
 }
 
@@ -150,8 +150,8 @@ func (r *reader) damaged(reason string) error {
 	return &DamagedError{r.path, r.offset, r.number, reason}
 }
 
-// incomplete returns the error for a record after whose beginning the file ends: errTorn if it
-// was being written when the process or the machine stopped.
+// incomplete returns the error for a record within which the file ends: errTorn if the record was being written when the process
+// or the machine stopped.
 func (r *reader) incomplete(reason string) error {
 	if r.last && r.offset >= int64(r.header.synced) {
 		return errTorn
@@ -159,8 +159,8 @@ func (r *reader) incomplete(reason string) error {
 	return r.damaged(reason)
 }
 
-// wrong is like incomplete for a record with a wrong checksum. Only the end of the machine can
-// leave such a record, not that of the process.
+// wrong is like incomplete for a record with a wrong checksum. Only a crash of the machine can leave such a record, not a crash
+// of the process.
 func (r *reader) wrong(reason string) error {
 	if boot := r.header.boot; boot != 0 && boot == currentBoot() {
 		return r.damaged(reason)
@@ -168,7 +168,7 @@ func (r *reader) wrong(reason string) error {
 	return r.incomplete(reason)
 }
 
-// blank reports whether nothing follows, or only zeros: some file systems leave them after
+// blank reports whether the last segment has nothing after its invalid header, or only zeros, which some file systems leave after
 // a power failure. The header was then being written.
 func (r *reader) blank() bool {
 	for r.last {

@@ -24,7 +24,7 @@ type View struct {
 type opened struct {
 	segment
 	file *os.File
-	size int64 // when it was opened
+	size int64 // the file's size when it was opened
 }
 
 // Look opens the journal in a directory for reading. It fails if a segment has a later format than
@@ -37,7 +37,7 @@ func Look(dir string) (*View, error) {
 	v := &View{}
 	for _, s := range list {
 		f, err := os.Open(s.path)
-		if errors.Is(err, fs.ErrNotExist) { // it was deleted after those before it
+		if errors.Is(err, fs.ErrNotExist) { // segments are deleted in order, so the earlier ones are gone, too
 			v.Close()
 			continue
 		}
@@ -118,7 +118,7 @@ func (v *View) Incarnations() ([]Incarnation, error) {
 		}
 		h, err := readHeader(b[:n])
 		if err != nil && i == len(v.segments)-1 {
-			break // it was not written completely, and has no records
+			break // the last header is incomplete, so its segment has no records
 		}
 		if err != nil {
 			return nil, &DamagedError{s.path, 0, s.first, err.Error()}
@@ -138,14 +138,13 @@ func (v *View) First() uint64 {
 	return v.segments[0].first
 }
 
-// Begins reports whether a segment begins with the record of a number.
+// Begins reports whether a segment begins with the given record number.
 func (v *View) Begins(number uint64) bool {
 	return slices.ContainsFunc(v.segments, func(s opened) bool { return s.first == number })
 }
 
-// settle removes incomplete records from the end of the last segment and syncs it. The process
-// that wrote it may have been killed before it did that, and what follows in another segment
-// must not survive a power failure without it.
+// settle removes incomplete records from the end of the last segment, and syncs it. Its writer may have been killed before a
+// sync, and later segments must not survive a power failure that loses this one's end.
 func (v *View) settle(incomplete int64) error {
 	if len(v.segments) == 0 {
 		return nil
@@ -164,8 +163,7 @@ func (v *View) settle(incomplete int64) error {
 	return nil
 }
 
-// Link adds the records from one number to another to a directory of the same file system,
-// without copying them. A segment begins with the second number.
+// Link hard-links the segments with the records from from up to until into the directory to. A segment must begin at until.
 func Link(dir string, from, until uint64, to string) error {
 	list, err := segments(dir)
 	if err != nil {

@@ -16,13 +16,13 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
-// Sync is what records survive once Commit has returned.
+// Sync says which failures records survive once Commit has returned.
 type Sync string
 
 // The values of Sync.
 const (
-	Process Sync = "process" // the end of the process, however it ends
-	Second  Sync = "second"  // also a power failure, except for those of the last second
+	Process Sync = "process" // a crash of the process
+	Second  Sync = "second"  // also a power failure, except for the last second's records
 	Always  Sync = "always"  // also a power failure
 )
 
@@ -47,18 +47,18 @@ type Log struct {
 	buffer []byte     // records that have not been written
 	next   uint64     // number of the next record
 
-	appended  atomic.Uint64         // next, for reading without mu
+	appended  atomic.Uint64         // a copy of next, for reading without mu
 	committed atomic.Uint64         // records before this number are safe
-	unsynced  atomic.Int64          // when the first record that is not synced was written, as in package monotonic, or 0
+	unsynced  atomic.Int64          // monotonic time of the oldest write that is not synced, or 0
 	failure   atomic.Pointer[error] // why records cannot be written
 
 	syncing sync.Mutex // held while the file is synced; taken before writing
 	writing sync.Mutex // guards what follows; taken before mu
 	file    *os.File   // nil until the first segment has begun
-	first   uint64     // number of its first record
-	size    int64      // of the complete records in file
-	pending []byte     // records that are being written, after size
-	ending  uint64     // number of the record after them
+	first   uint64     // the number of the first record in file
+	size    int64      // the size of the complete records in file
+	pending []byte     // records that are being written at the offset size
+	ending  uint64     // the number of the record after pending
 	dirty   bool       // whether file has changed since it was synced
 	broken  error      // a sync has failed, so it is not known what is on disk; see Skip
 
@@ -217,7 +217,7 @@ func (l *Log) tryWrite() error {
 	if len(l.pending) == 0 {
 		return nil
 	}
-	// After an error, the next attempt writes all of it again.
+	// After an error, the next attempt writes all of l.pending again.
 	err := files.Writable(l.file.Name())
 	if err == nil {
 		_, err = l.file.WriteAt(l.pending, l.size)
@@ -245,7 +245,7 @@ func (l *Log) syncFile(f *os.File, h header) error {
 	if err := files.Sync(f); err != nil {
 		return fmt.Errorf("the journal cannot be synced: %w", err)
 	}
-	f.WriteAt(h.append(nil), 0) //nolint:errcheck // then the old one remains, which is also true
+	f.WriteAt(h.append(nil), 0) //nolint:errcheck // if it fails, the old header is still valid
 	l.syncs.Add(1)
 	l.took.Add(int64(time.Since(start)))
 	return nil
@@ -257,7 +257,7 @@ func (l *Log) Flush() error {
 	l.syncing.Lock()
 	defer l.syncing.Unlock()
 	l.writing.Lock()
-	err := l.write(l.sync == Always) // which counts records as safe only after the sync
+	err := l.write(l.sync == Always) // with Always, records count as safe only after the sync
 	f, h, dirty, began := l.file, l.header(), l.dirty, clock.MonotonicNow()
 	l.dirty = l.dirty && err != nil
 	l.writing.Unlock()
@@ -304,9 +304,9 @@ func (l *Log) Cut() (next uint64, err error) {
 	return l.ending, old.Close()
 }
 
-// Skip leaves out a number and begins a segment after it, so that the records before and
-// after it are never read as one journal. What those before it have changed must have been saved
-// elsewhere: those that could not be written are dropped. No record may be appended meanwhile.
+// Skip leaves out a record number and begins a segment after it, so that the records before and after the gap are never read as
+// one journal. Records that could not be written are dropped, so their changes must have been saved elsewhere. No record may be
+// appended meanwhile.
 func (l *Log) Skip() error {
 	l.syncing.Lock()
 	defer l.syncing.Unlock()
@@ -328,7 +328,7 @@ func (l *Log) Skip() error {
 	return nil
 }
 
-// work syncs regularly, if demanded, and writes again after errors.
+// work syncs regularly if the mode is Second, and retries writes after errors.
 func (l *Log) work() {
 	defer close(l.stopped)
 	var regular, retry <-chan time.Time
@@ -367,15 +367,15 @@ func (l *Log) Close() error {
 	}
 }
 
-// Stats are figures of a Log since Open.
+// Stats are the metrics of a Log since Open.
 type Stats struct {
 	Next  uint64 // number of the next record
-	Bytes int64  // written
+	Bytes int64  // the bytes written
 	Syncs int64
-	Took  time.Duration // what these took together
+	Took  time.Duration // the total time of the syncs
 }
 
-// Stats returns the figures.
+// Stats returns the log's metrics.
 func (l *Log) Stats() Stats {
 	return Stats{l.appended.Load(), l.written.Load(), l.syncs.Load(), time.Duration(l.took.Load())}
 }

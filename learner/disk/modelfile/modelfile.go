@@ -53,10 +53,10 @@ var Program = Version{1, 1, 1}
 
 // System describes the model in a file.
 type System struct {
-	Version uint64 // of these data; Write always writes SystemVersion
+	Version uint64 // the format of the system data; Write always writes SystemVersion
 	Time    int64  // when it was saved, Unix seconds
-	Type    string // of the service
-	ID      string // as the client named it
+	Type    string // the type of the service
+	ID      string // the id that the client has passed to save
 	Config  string // the configuration, byte for byte
 }
 
@@ -99,7 +99,7 @@ func failure(format string, args ...any) error {
 	return &Error{Text: fmt.Sprintf(format, args...)}
 }
 
-// Head returns what a file has before the packed model.
+// Head returns the bytes that precede the packed model in a file.
 func Head(s System, model []byte) []byte {
 	system := plain.Append(nil, []any{SystemVersion, s.Time, s.Type, s.ID, s.Config})
 
@@ -125,7 +125,6 @@ func Head(s System, model []byte) []byte {
 	return head
 }
 
-// headerChecksum returns the checksum of a header without its checksum field.
 func headerChecksum(header []byte) uint32 {
 	crc := crc32.Update(0, crc32.IEEETable, header[:crcOffset])
 	return crc32.Update(crc, crc32.IEEETable, header[crcOffset+4:headerSize])

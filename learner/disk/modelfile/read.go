@@ -26,8 +26,8 @@ func Read(path string) (*File, error) {
 	return read(r, size)
 }
 
-// ReadSaved is like Read for a file in a server's data directory. By default that is /tmp, where any account could have put
-// a model of its own, so it refuses such a file.
+// ReadSaved is like Read for a file in a server's data directory. By default that is /tmp, where any account could plant a model,
+// so it refuses another account's file in a public folder.
 func ReadSaved(path string) (*File, error) {
 	r, size, err := open(path)
 	if err != nil {
@@ -35,7 +35,7 @@ func ReadSaved(path string) (*File, error) {
 	}
 	defer r.Close()
 
-	// The open file cannot be exchanged any more. The entry in the folder differs from it if it is a link.
+	// Check both the open file, which cannot be swapped anymore, and the folder's entry, which differs if it is a link.
 	content, contentErr := r.Stat()
 	entry, entryErr := os.Lstat(path)
 	if err := errors.Join(contentErr, entryErr); err != nil {
@@ -61,7 +61,7 @@ func read(r io.Reader, size int64) (*File, error) {
 	return d.file(user)
 }
 
-// Parse is like Read for the content of a file, to which the result refers.
+// Parse is like Read for the content of a file. The result aliases b.
 func Parse(b []byte) (*File, error) {
 	r := bytes.NewReader(b)
 	d := decoder{r: r}
@@ -126,7 +126,7 @@ type decoder struct {
 	program  Version
 	system   []byte
 	userSize uint64
-	sum      checksum // of what was read
+	sum      checksum // the checksum of the bytes read so far
 	stored   uint32
 }
 
@@ -138,7 +138,7 @@ func (c *checksum) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// head reads the header and the system data of a file with a size.
+// head reads the header and the system data of a file of the given size.
 func (d *decoder) head(size int64) error {
 	var header [headerSize]byte
 	if err := readFull(d.r, header[:]); err != nil {
@@ -205,7 +205,7 @@ func readFull(r io.Reader, b []byte) error {
 // ErrOtherFile is the error of Unusable for a file that is no model at all.
 var ErrOtherFile = errors.New("is not a model file")
 
-// Unusable returns the error for users about a file that could not be read. It tells a damaged model from other files.
+// Unusable returns the error for users about a file that could not be read. It distinguishes a damaged model from other files.
 func Unusable(path string, err error) error {
 	if !beginsLikeModel(path) {
 		return fmt.Errorf("%s %w: %w", path, ErrOtherFile, Detailed(err))

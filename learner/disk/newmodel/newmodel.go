@@ -1,7 +1,7 @@
 // Package newmodel chooses the edition of a model whose configuration names none.
 //
-// A stored configuration without the key has edition 1 for good. So a new model that should have a later edition gets
-// that written into its text, before the text is stored.
+// A stored configuration without the key "edition" always means edition 1. So a new model that should have a later edition gets
+// that key added to its text, before the text is stored.
 package newmodel
 
 import (
@@ -14,8 +14,8 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine/edition"
 )
 
-// Config returns the text with which to configure a model of a type. If the text is Open, that has the latest edition,
-// unless the text fits the model that exists. stored is the configuration of that model, or "" if there is none.
+// Config returns the configuration to use for a model of type typ. It adds the latest edition to text if Open is true for it,
+// unless text fits the existing model. stored is that model's configuration, or "" if there is none.
 func Config(typ, text, stored string) string {
 	cfg, err := config.Parse([]byte(text))
 	if err != nil || !Open(typ, text) || durable.Keeps(typ, stored, cfg) {
@@ -24,8 +24,8 @@ func Config(typ, text, stored string) string {
 	return WithEdition(text)
 }
 
-// Open reports whether the edition of a configuration depends on the stored model: it names none, and uses something that
-// Jubatus 1.1 lacks. The configurations of that program keep edition 1, and so its answers.
+// Open reports whether the edition of a configuration depends on the stored model: it names none, and uses a feature that Jubatus
+// 1.1 lacks. Configurations that are valid for Jubatus 1.1 keep edition 1, and so give the same answers.
 func Open(typ, text string) bool {
 	cfg, err := config.Parse([]byte(text))
 	if err != nil || has(cfg, "edition") {

@@ -20,13 +20,13 @@ import (
 type Copies struct {
 	Model *sync.RWMutex           // guards the model
 	Pack  func(b []byte) []byte   // appends the model, which is locked for reading
-	Max   int                     // copies at a time; 0 means 1
+	Max   int                     // the maximum number of copies at a time; 0 means 1
 	Stamp func() (changes uint64) // counts the changes that matter, see Get; may be nil
 
 	mu       sync.Mutex
 	held     []*Copy
 	released chan struct{} // closed when a copy is released; nil if no call waits
-	size     int           // of the last copy
+	size     int           // the size of the last copy
 }
 
 // Copy is a packed model. It must be released after use.
@@ -41,10 +41,9 @@ type Copy struct {
 
 var errFailed = errors.New("the model cannot be packed")
 
-// Get returns a copy that has all changes of the model before the call, or, with Stamp,
-// those that it counts. Calls that need a copy while one is being made share it. With
-// Stamp, they also share one that is complete. If there are Max copies already, Get waits
-// until one is released or ctx ends.
+// Get returns a copy that has all changes of the model before the call or, with Stamp, all changes that Stamp counts. Calls that
+// need a copy while one is being made share it. With Stamp, they also share a finished copy. If there are Max copies already, Get
+// waits until one is released or ctx ends.
 func (c *Copies) Get(ctx context.Context) (*Copy, error) {
 	for {
 		p, own, released := c.find()
@@ -101,8 +100,7 @@ func (c *Copies) find() (p *Copy, own bool, released chan struct{}) {
 
 func (p *Copy) complete() bool { return wait.Closed(p.packed) }
 
-// pack makes the copy. The model cannot change between the time at which it is locked
-// and the end, so calls during that time can use the copy.
+// pack makes the copy. The model stays locked until the copy is complete, so calls that arrive meanwhile can share it.
 func (p *Copy) pack() {
 	c := p.c
 	c.mu.Lock()
@@ -124,16 +122,15 @@ func (p *Copy) pack() {
 	close(p.packed)
 }
 
-// large is the amount of memory above which it takes long to copy it.
+// large is the heap size above which moving a growing copy takes long.
 const large = 256 << 20
 
-// room returns how much memory to reserve for a copy: a little more than the last one needed.
-// If that is much less than what the process uses, as for the first copy, it reserves that
-// much. Otherwise, a large copy would be moved each time it grows, during which the Go runtime
-// cannot interrupt the goroutine: when the garbage collector starts, all others wait, for
-// seconds. Reserved memory that is never used costs nothing, but counts as used for other models
-// in this process, so it is at most half of what the memory limit leaves, and nothing without a
-// limit. It is called with c.mu.
+// room returns how much memory to reserve for a copy: a little more than the last copy needed. The caller must hold c.mu.
+//
+// If that is much less than the heap, as for the first copy, it reserves the size of the heap. Otherwise, a large copy would be
+// moved each time it grows. The Go runtime cannot preempt that move, so a garbage collection would stall all goroutines for
+// seconds. Unused reserved memory counts against other models in this process, so the larger reservation is at most half of what
+// the memory limit leaves, and is not made without a limit.
 func (c *Copies) room() int {
 	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
 	metrics.Read(live)
@@ -159,7 +156,7 @@ func (c *Copies) Size() (n int) {
 	return n
 }
 
-// Release returns the memory of the copy when all calls that use it have released it.
+// Release ends the caller's use of the copy. Its memory is freed when all users have released it.
 func (p *Copy) Release() {
 	c := p.c
 	c.mu.Lock()

@@ -28,8 +28,8 @@ var refusals = []string{
 // firstLimit is finite.Limit of release e1f43a6.
 const firstLimit = 1e50
 
-// refusedByFirstRelease reports whether release e1f43a6, which wrote no failure records, gives an
-// error, too. A call that it has recorded and that fails like this has then failed before.
+// refusedByFirstRelease reports whether release e1f43a6, which wrote no failure records, returns err, too. A call that it
+// recorded and that fails like this in a replay has then also failed originally.
 func refusedByFirstRelease(err error) bool {
 	if number := (*finite.Error)(nil); errors.As(err, &number) {
 		return !(math.Abs(number.Value) <= firstLimit)

@@ -17,8 +17,8 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 )
 
-// fingerprint identifies a change by its content, which survives when records are renumbered.
-// Equal changes share one, so failures are counted.
+// fingerprint identifies a change by its content, which survives when records are renumbered. Equal changes have equal
+// fingerprints, so Audit counts the failures for each.
 type fingerprint [8]byte
 
 func fingerprintOf(c *engine.Change) (f fingerprint) {
@@ -69,7 +69,7 @@ func Record(to engine.Recorder, method string, number uint64, c *engine.Call, ha
 // Audit compares the failures of one replay with those in the journal. The zero value is ready
 // for use.
 type Audit struct {
-	recorded map[fingerprint]int // failures that have not occurred again yet
+	recorded map[fingerprint]int // counts the journaled failures that the replay has not reproduced yet
 	lost     map[string]*Loss    // by method
 }
 
@@ -77,15 +77,15 @@ type Audit struct {
 type Loss struct {
 	Method string
 	Calls  int
-	First  uint64 // the number of the first one's record
-	Cause  error  // of the first one
+	First  uint64 // the record number of the first failed call
+	Cause  error  // the error of the first failed call
 }
 
 func (l Loss) String() string {
 	return fmt.Sprintf("calls of %s that fail when the journal is replayed: %d; the first is record %d: %.300s", l.Method, l.Calls, l.First, l.Cause)
 }
 
-// Note is called for each record before the replay begins.
+// Note remembers c if it is a failure record. It must be called for each record before the replay begins.
 func (a *Audit) Note(c *engine.Change) {
 	if c.Method != "" || len(c.Args) != len(fingerprint{}) {
 		return

@@ -10,9 +10,9 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 )
 
-// What some changes do depends on the keys that their server owns. A replay may run under another hash ring, or in a
-// process that has none, so the journal has a record of the ring before such changes. That record has no method and no
-// arguments, which makes earlier releases skip it.
+// The effect of some changes depends on the keys that their server owns. A replay may run under another hash ring, or in a
+// process that has none, so the journal has a record of the ring before such changes. That record has no method and no arguments,
+// which makes earlier releases skip it.
 
 // ringRecord is the content of a record of the ring. Its layout has no tokens if the manifest has no ring.
 type ringRecord struct {
@@ -23,7 +23,7 @@ type ringRecord struct {
 // RingTracker decides when a journal needs a record of the ring. The zero value needs one at once.
 type RingTracker struct {
 	mu        sync.Mutex
-	placement *manifest.Placement // from which written was made
+	placement *manifest.Placement // the placement from which written was made
 	written   []byte              // the content of the last record, or nil
 }
 

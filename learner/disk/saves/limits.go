@@ -23,13 +23,13 @@ const extension = ".jubatus"
 // reached and the directory has changed.
 func (s *Saver) admit(path string) (isNew bool, err error) {
 	if !s.counted {
-		files.RemoveRemains(s.Prefix) //nolint:errcheck // they only use space
+		files.RemoveRemains(s.Prefix) //nolint:errcheck // leftover temporary files only waste space
 		if err := s.readNumber(); err != nil {
 			return false, err
 		}
 	}
 	if _, err := os.Lstat(path); !errors.Is(err, fs.ErrNotExist) {
-		return false, nil // if it cannot be replaced, writing fails
+		return false, nil // the file exists; if it cannot be replaced, writing fails
 	}
 	limit := s.Limit()
 	if limit == 0 || s.number < limit {
@@ -51,7 +51,6 @@ func (s *Saver) admit(path string) (isNew bool, err error) {
 // Limit returns the maximum number of files, or 0 if there is none.
 func (s *Saver) Limit() int { return max(cmp.Or(s.Max, DefaultMax), 0) }
 
-// readNumber counts the server's files.
 func (s *Saver) readNumber() error {
 	dir, prefix := filepath.Dir(s.Prefix), filepath.Base(s.Prefix)
 	d, err := os.Open(dir)

@@ -21,22 +21,22 @@ const DefaultMax = 1000
 // Saver writes the model files of one server. Its fields must not be changed after the
 // first call of Save.
 type Saver struct {
-	Copies *packed.Copies // of the model
-	Prefix string         // of the files' paths; no other server has files with it
-	Max    int            // number of files; 0 means DefaultMax, and there is no limit if it is negative
-	Mode   os.FileMode    // of the files
+	Copies *packed.Copies // packed copies of the model
+	Prefix string         // the prefix of the files' paths; no other server uses it
+	Max    int            // the limit on files; 0 means DefaultMax, and a negative value no limit
+	Mode   os.FileMode    // the permissions of the files
 
 	mu      sync.Mutex
-	waiting map[string]*save // by path: those that have not begun
-	current map[string]*save // by path: those that have
+	waiting map[string]*save // the saves that have not begun, by path
+	current map[string]*save // the saves in progress, by path
 
 	disk    sync.Mutex // held while a file is written; guards what follows
 	counted bool       // whether number is known
-	number  int        // of the server's files
+	number  int        // the number of the server's files
 	changed time.Time  // the directory's last change when it was read; zero if there may have been later ones
 }
 
-// save is what calls that share a file wait for.
+// save is one write of a file, which several calls may share.
 type save struct {
 	done chan struct{}
 	err  error // set before done is closed
@@ -67,8 +67,7 @@ func (s *Saver) Save(ctx context.Context, path string, system modelfile.System) 
 	return w.err
 }
 
-// join returns the save to a path that begins next. The first call that gets it must
-// carry it out, after the one before.
+// join returns the next save to path. The first call that gets it must carry it out, once the save before has ended.
 func (s *Saver) join(path string) (w *save, first bool, before *save) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -97,10 +96,9 @@ func (s *Saver) end(path string, w *save) {
 	close(w.done)
 }
 
-// write packs the model and writes it to a file.
 func (s *Saver) write(ctx context.Context, path string, system modelfile.System) error {
 	s.disk.Lock()
-	_, err := s.admit(path) // before packing
+	_, err := s.admit(path) // fail early, before the model is packed
 	s.disk.Unlock()
 	if err != nil {
 		return err

@@ -1,4 +1,4 @@
-// Package stall notices writes to a disk that do not end.
+// Package stall detects writes to a disk that are slow or hang.
 package stall
 
 import (
@@ -12,10 +12,10 @@ import (
 )
 
 const (
-	// SlowAfter and hungAfter are how long a write is pending until its disk has that condition.
+	// SlowAfter and hungAfter are how long a write must be pending for its disk to count as slow or as hung.
 	SlowAfter = time.Second
 	hungAfter = 3 * time.Second
-	// slowMemory is how long a disk stays slow after a slow write. It covers the time until the next one is slow, too.
+	// slowMemory is how long a disk counts as slow after a slow write. It covers the time until the next write turns out slow.
 	slowMemory = 3 * time.Second
 )
 
@@ -29,7 +29,7 @@ type Tracker struct {
 	pending  map[Write]time.Time
 	lastSlow time.Time // when a slow write has last ended
 
-	run, committed uint64 // see Committed
+	run, committed uint64 // the arguments of Committed
 }
 
 // Write identifies a pending write.
@@ -68,7 +68,7 @@ func (t *Tracker) End(w Write) {
 	delete(t.pending, w)
 }
 
-// Committed records that the journal has the first n changes of the server's present run.
+// Committed records that the journal has the first n changes of run, the server's current incarnation.
 func (t *Tracker) Committed(run, n uint64) {
 	if t == nil {
 		return

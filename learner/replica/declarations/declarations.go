@@ -1,5 +1,5 @@
-// Package declarations owns the declarations of columns by which a server reads data. They belong to its model, so they
-// change whenever that is replaced or cleared. Package declared decides what they are.
+// Package declarations owns the declarations of columns by which a server reads data. They belong to its model, so they change
+// whenever the model is replaced or cleared. Package declared has the rules for combining them.
 package declarations
 
 import (
@@ -30,7 +30,7 @@ type guesser interface {
 	HasLearned(key string) bool
 }
 
-// Config is a server's configuration with the declarations of some model.
+// Config is a server's configuration, with the column declarations of a particular model.
 type Config struct {
 	Text  string
 	Value *config.Value
@@ -41,7 +41,7 @@ type Config struct {
 // State has the declarations of an engine.
 type State struct {
 	readers []Reader
-	guesser guesser // nil if no reader is one
+	guesser guesser // nil if no reader is a guesser
 	given   *Config
 	present atomic.Pointer[Config]
 }
@@ -73,7 +73,7 @@ func Fixed() *State {
 	return s
 }
 
-// Given returns the configuration with which the server has started. It is that of an empty model.
+// Given returns the configuration with which the server has started. An empty model uses it.
 func (s *State) Given() *Config { return s.given }
 
 // Present returns the configuration of the present model. Only the model's lock keeps it from changing.
@@ -82,20 +82,21 @@ func (s *State) Present() *Config { return s.present.Load() }
 // Variable reports whether the engine reads declarations at all.
 func (s *State) Variable() bool { return len(s.readers) > 0 }
 
-// For returns the configuration for a model that has learned with another. Errors are those of package config.
+// For returns the configuration to use for a model that was trained with the configuration learned. Errors are those of package
+// config.
 func (s *State) For(learned string) (*Config, error) {
 	return s.derive(learned, func(own, other *config.Value) *config.Value {
 		return declared.Resolve(own, other, s.guesser != nil)
 	})
 }
 
-// Exactly is like For, but takes all columns of the other configuration, as a journal needs them.
+// Exactly is like For, but takes all columns from learned, as the replay of a journal needs.
 func (s *State) Exactly(learned string) (*Config, error) {
 	return s.derive(learned, declared.WithColumnsOf)
 }
 
-// ForRestored is like For for the present model, which can say what it has learned (shared lock). It takes the server's
-// declarations if that is nothing, and its new columns of times.
+// ForRestored is like For for the current model (shared lock). An empty model gets the server's declarations. Otherwise, the
+// server's time columns are added if the model has not learned them yet.
 func (s *State) ForRestored() (*Config, error) {
 	switch {
 	case s.empty():
@@ -139,7 +140,7 @@ func (s *State) derive(learned string, combine func(own, other *config.Value) *c
 	return c, nil
 }
 
-// Check returns an error if the model of an engine cannot take the result of declared.Added (shared lock).
+// Check returns an error if the new declarations in added do not fit what the model of e has learned (shared lock).
 func Check(e engine.Engine, added []declared.Column) error {
 	if len(added) == 0 {
 		return nil
@@ -162,7 +163,7 @@ func (s *State) Use(c *Config) {
 	for _, use := range c.uses {
 		use()
 	}
-	s.present.Store(c) // last, so that a call which finds it unchanged has not used earlier declarations
+	s.present.Store(c) // last, so that a call which sees no change has not used earlier declarations
 }
 
 // Report logs where the present declarations differ from the server's, and from those with which the model has learned
@@ -180,7 +181,7 @@ func (s *State) Report(log *slog.Logger, learned *config.Value) {
 	}
 }
 
-// list returns the first of some keys for the log.
+// list formats up to ten keys for the log.
 func list(keys []string) string {
 	const most = 10
 	var quoted []string

@@ -1,4 +1,4 @@
-// Package lifecycle has the one state that decides whether a server is ready, and which calls it executes.
+// Package lifecycle has the single state that decides whether a server is ready, and which calls it executes.
 package lifecycle
 
 import (
@@ -17,7 +17,7 @@ type Phase uint8
 const (
 	Starting  Phase = iota // there is no engine yet
 	Restoring              // the state directory is being read
-	Comparing              // owned data are being repaired from other servers
+	Comparing              // anti-entropy is repairing owned data from other servers
 	Joining                // the model is not known to be the cluster's
 	Serving
 	Draining // the server is no longer listed, but proxies may not know that yet
@@ -39,13 +39,13 @@ const (
 	Query                   // only reads
 	Broadcast               // changes the model on all servers, without a MIX
 	Update                  // changes the model, and could be executed by another server
-	OwnedUpdate             // is an Update of data that the server must not miss while it compares them
+	OwnedUpdate             // is an Update of owned data, which the server must not miss during anti-entropy
 )
 
 // State is the state of a server at one time.
 type State struct {
 	Phase  Phase
-	Reason string // why it is not ready; empty if it is
+	Reason string // why the server is not ready; empty if it is
 	// Cached is set while the server serves from its cached manifest, without ever having reached
 	// the coordination service.
 	Cached bool
@@ -85,9 +85,9 @@ type Lifecycle struct {
 	state atomic.Pointer[State]
 
 	mu     sync.Mutex
-	served bool            // ever
+	served bool            // whether the server has ever served
 	hurry  bool            // see Hurry
-	waited map[uint64]bool // connections with a call that has waited in vain since the server last served
+	waited map[uint64]bool // connections on which a call has timed out waiting since the server last served
 }
 
 // New returns the lifecycle of a server that is starting.
@@ -114,14 +114,14 @@ func (l *Lifecycle) Set(s State) {
 	})
 }
 
-// End begins the end of the server, with Draining or Leaving. One that does not serve refuses
-// all calls from then on.
+// End begins the server's shutdown, with the phase Draining or Leaving. A server that is not serving refuses all calls from then
+// on.
 func (l *Lifecycle) End(p Phase) {
 	l.change(func(now State) State {
 		if now.Phase < Serving {
 			p = Stopping
 		}
-		if now.Phase == Starting { // and has no engine for Status
+		if now.Phase == Starting { // without an engine, the server cannot even answer Status
 			return State{Reason: "it is stopping"}
 		}
 		return State{Phase: max(p, now.Phase), Reason: "it is leaving the cluster", ReadOnly: now.ReadOnly}
@@ -147,8 +147,8 @@ func (l *Lifecycle) change(f func(State) State) {
 	close(now.next)
 }
 
-// Hurry keeps calls from waiting until the server serves: proxies still take it for an earlier
-// process with its address, and may be of a release whose calls look like direct ones.
+// Hurry makes calls fail at once instead of waiting until the server serves. It is for a server that proxies still mistake for an
+// earlier process at its address, because calls from older proxies look like direct calls.
 func (l *Lifecycle) Hurry() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -156,10 +156,9 @@ func (l *Lifecycle) Hurry() {
 }
 
 const (
-	// Patience is how long a call waits for the server, so that scripts work which only wait for the port.
+	// Patience is how long a call waits for the server to be ready, for the sake of scripts that only wait for the port.
 	Patience = 5 * time.Second
-	// relayPatience replaces it for calls of proxies. All servers may be switching to a new epoch
-	// at once, for a moment.
+	// relayPatience replaces Patience for calls from proxies. All servers may be switching to a new epoch at once, for a moment.
 	relayPatience = 2 * time.Second
 	// maxWaited bounds the connections that are remembered.
 	maxWaited = 1024
@@ -192,7 +191,7 @@ func (l *Lifecycle) Await(ctx context.Context, c Call, conn uint64, relayed bool
 	return s
 }
 
-// Until returns the first state that is wanted, or the present one after Patience.
+// Until waits for a state for which wanted is true, and returns it. After Patience, it returns the current state.
 func (l *Lifecycle) Until(ctx context.Context, wanted func(*State) bool) *State {
 	ctx, cancel := context.WithTimeout(ctx, Patience)
 	defer cancel()

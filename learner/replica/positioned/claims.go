@@ -13,7 +13,7 @@ type Claims struct {
 	sources map[string]bool
 }
 
-// Take claims the sources of some ranges, and reports whether all were free. If so, Release must follow.
+// Take claims the sources of the ranges, and reports whether all were free. If so, Release must follow.
 func (c *Claims) Take(ranges []positions.Range) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -8,20 +8,20 @@ import (
 
 // Copies knows which records a challenger has learned from the copies of consumers' calls.
 //
-// Consumers follow the current model, so they repeat records after its rollback. The challenger has learned all records
-// before its positions, except for holes: copies that it has missed, or that a later one has overtaken on its way through
-// another gateway. Holes are only in memory, so after a restart their records stay missing.
+// Consumers follow the current model, so they send records again after its rollback. The challenger has learned all records
+// before its positions, except for holes: copies that it has missed, or that a later copy has overtaken through another gateway.
+// Holes are only in memory, so after a restart their records stay missing.
 //
 // The model's lock guards a Copies. The zero value is ready for use.
 type Copies struct {
 	epoch uint64
-	holes map[string]positions.Gaps // By source, the oldest first. They are valid only in epoch.
+	holes map[string]positions.Gaps // by source, oldest first; only valid in epoch
 }
 
 // maxHoles is how many of the latest holes a source keeps.
 const maxHoles = 64
 
-// Lacking reports for each step of a request whether a model with some positions has yet to learn its record.
+// Lacking reports for each step of r whether a model with the positions stored has yet to learn its record.
 func (c *Copies) Lacking(r positions.Request, stored positions.Map, epoch uint64) []bool {
 	lacking := make([]bool, len(r.Steps))
 	for i, step := range r.Steps {
@@ -35,7 +35,8 @@ func (c *Copies) Lacking(r positions.Request, stored positions.Map, epoch uint64
 	return lacking
 }
 
-// Note records how far a copy has come, before the model's positions advance. It returns the positions to store.
+// Note records the positions that the copied call r has reached, before the model's positions advance. It returns the positions
+// to store.
 func (c *Copies) Note(r positions.Request, reached, stored positions.Map, epoch uint64) positions.Map {
 	if epoch != c.epoch || c.holes == nil {
 		*c = Copies{epoch: epoch, holes: map[string]positions.Gaps{}}
@@ -68,7 +69,7 @@ func (c *Copies) Note(r positions.Request, reached, stored positions.Map, epoch 
 	return next
 }
 
-// without returns the parts of some holes that are outside of a range and not empty.
+// without returns the nonempty parts of holes that lie outside of filled.
 func without(holes positions.Gaps, filled positions.Gap) (rest positions.Gaps) {
 	for _, h := range holes {
 		before := positions.Gap{From: h.From, To: min(h.To, filled.From)}

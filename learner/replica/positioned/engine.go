@@ -1,5 +1,5 @@
-// Package positioned adds to any engine how far its model has learned the partitions of topics. Journals, model files
-// and MIX then carry these positions with the model. Its Engine also gives them access to the model's declarations.
+// Package positioned adds to any engine how far its model has learned the partitions of topics. Journals, model files and MIX
+// then carry these positions with the model. Its Engine also gives access to the model's column declarations.
 package positioned
 
 import (
@@ -20,7 +20,7 @@ type Engine struct {
 	Declarations *declarations.State
 }
 
-// Wrap returns an engine with positions, which is the given one if that has them.
+// Wrap returns e with positions. If e already has them, it returns e itself.
 func Wrap(e engine.Engine) *Engine {
 	if wrapped, ok := e.(*Engine); ok {
 		return wrapped

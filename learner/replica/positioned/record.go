@@ -16,7 +16,7 @@ type Recording struct {
 
 // Changed implements engine.Recorder.
 func (r *Recording) Changed(c engine.Change) {
-	if r.To == nil || c.Method == "" && c.Call != 0 { // only End ends the call
+	if r.To == nil || c.Method == "" && c.Call != 0 { // drop the engine's end marker, because only End ends the call
 		return
 	}
 	if c.Method != "" {
@@ -29,7 +29,7 @@ func (r *Recording) Changed(c engine.Change) {
 // Between implements engine.Recorder.
 func (*Recording) Between() {}
 
-// Advance merges positions into those of an engine, and reports whether that has changed any (exclusive lock).
+// Advance merges reached into the positions of e, and reports whether any have changed (exclusive lock).
 func (r *Recording) Advance(e *Engine, reached positions.Map) bool {
 	news := e.Positions.News(reached)
 	if len(news) == 0 {

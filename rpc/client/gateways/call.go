@@ -45,14 +45,14 @@ func (c *Client) callInTurn(ctx context.Context, r request) ([]byte, error) {
 	return nil, &rpc.CallError{Kind: ctx.Err()}
 }
 
-// request is a call on its way through the gateways.
+// request is a call, with the gateways that have been tried for it.
 type request struct {
 	method     string
 	params     []byte
 	idempotent bool
 
 	tried []*gateway
-	hedge bool // it runs beside a slow attempt, and gets no hedge of its own
+	hedge bool // whether the request is a hedge of a slow attempt; it gets no hedge of its own
 	// answered receives the id of the attempt whose prediction is the result. It is only set for a hedge.
 	answered *attemptid.ID
 }
@@ -66,10 +66,10 @@ func (c *Client) call(ctx context.Context, r request) ([]byte, error) {
 	return c.send(r, g, in).complete(ctx)
 }
 
-// laneFor returns the lane of a request, and the gateway that it should go to if that is as healthy as any, or nil.
+// laneFor returns the lane of a request, and the gateway to prefer if it is as healthy as any, or nil.
 //
-// An update follows the previous one, unless that is still running. So does a prediction of an otherwise idle client,
-// because its server will get its label.
+// An update goes to the gateway of the previous update, unless that update is still running. So does a prediction of an otherwise
+// idle client, because its server will get its label.
 func (c *Client) laneFor(r request) (lane, *gateway) {
 	if r.idempotent && r.method != attemptid.Predict {
 		return queryLane, nil
@@ -90,17 +90,17 @@ func (c *Client) laneFor(r request) (lane, *gateway) {
 	return updateLane, previous
 }
 
-// attempt is a request at one gateway.
+// attempt is one try of a request at one gateway.
 type attempt struct {
 	request
 	client  *Client
 	gateway *gateway
-	id      attemptid.ID // 0 unless it is a prediction that may have to be discarded
+	id      attemptid.ID // 0 unless the call is a prediction that may have to be discarded
 
 	lease   *Lease
 	pending *rpc.Pending
 	unsent  error // why pending is nil
-	overdue bool  // it needs a hedge at once
+	overdue bool  // whether the attempt needs a hedge at once
 	failed  bool  // the gateway has failed, or lost against the hedge
 }
 
@@ -164,8 +164,8 @@ func (a *attempt) retry(ctx context.Context, result []byte, err error) ([]byte, 
 	return result, a.mainError(err, later)
 }
 
-// mainError chooses between the retryable error of this attempt and that of the later ones, which may be nil. A gateway's
-// answer explains more than another's absence, but must not hide that an update may have been executed.
+// mainError chooses between own, the retryable error of this attempt, and later, that of the later attempts, which may be nil. An
+// error that a gateway has sent explains more than a failure to connect, but must not hide that an update may have been executed.
 func (a *attempt) mainError(own, later error) error {
 	if isAnswer(own) && !isAnswer(later) && Retryable(later, a.idempotent) {
 		return own

@@ -25,12 +25,12 @@ func (c *Client) choose(ctx context.Context, tried []*gateway, idempotent bool, 
 		return c.find(ctx, tried, freshFor, preferred)
 	}
 
-	// A query needs no answer besides the report, because it can still go elsewhere.
+	// The first attempt of a query needs only a recent readiness report, because it can still be retried elsewhere.
 	return c.find(ctx, nil, reportLifetime, preferred)
 }
 
-// best returns the gateway with the best health and the fewest calls, or nil if all are excluded. Equal ones
-// take turns. The gateway preferred, which may be nil, needs only the best health. The caller holds the lock.
+// best returns the gateway with the best health and the fewest calls, or nil if all are excluded. Equal gateways take turns.
+// preferred, which may be nil, wins if no other is healthier. The caller must hold c.mu.
 func (c *Client) best(excluded []*gateway, preferred *gateway) *gateway {
 	now := time.Now()
 	var best *gateway
@@ -66,7 +66,7 @@ func compareHealth(a, b *gateway, now time.Time) int {
 	)
 }
 
-// shouldLeave reports whether a pipeline has a better gateway than g. While g is in trouble, it has all of them pinged.
+// shouldLeave reports whether a pipeline should leave g for a better gateway. While g is not ready, it has all gateways pinged.
 func (c *Client) shouldLeave(g *gateway) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -80,15 +80,15 @@ func (c *Client) shouldLeave(g *gateway) bool {
 	return anyBetter(c.all, g)
 }
 
-// anyBetter reports whether one of some gateways is up, and has last reported a better standing than g.
+// anyBetter reports whether any of others is up, and has last reported a better readiness than g.
 func anyBetter(others []*gateway, g *gateway) bool {
 	return slices.ContainsFunc(others, func(other *gateway) bool {
 		return other.health.report < g.health.report && other.health.state(time.Now()) != down
 	})
 }
 
-// find returns a gateway with a recent report, whose last answer is younger than maxAge. It pings the best one, and
-// whenever a ping fails, is slow or reports trouble, also the next. Its errors say that the call was not sent.
+// find returns a gateway with a recent readiness report, whose last answer is younger than maxAge. It pings the best gateway, and
+// also the next whenever a ping fails, is slow or reports trouble. Its errors say that the call was not sent.
 func (c *Client) find(ctx context.Context, tried []*gateway, maxAge time.Duration, preferred *gateway) (*gateway, error) {
 	now := time.Now()
 	s := search{
@@ -114,7 +114,7 @@ func (c *Client) find(ctx context.Context, tried []*gateway, maxAge time.Duratio
 		case <-ctx.Done():
 			return nil, &rpc.CallError{Kind: rpc.ErrConnect, Cause: ctx.Err()}
 		case <-c.ctx.Done():
-			return s.candidates[0].gateway, nil // whose closed pool refuses the call
+			return s.candidates[0].gateway, nil // the gateway's closed pool refuses the call
 		}
 	}
 }
@@ -129,19 +129,19 @@ func within(ctx context.Context, patience time.Duration) time.Duration {
 
 // search is the state of find.
 type search struct {
-	tried      []*gateway // by the call
-	excluded   []*gateway // including the candidates
+	tried      []*gateway // the gateways that the call has already tried
+	excluded   []*gateway // tried, plus the candidates
 	preferred  *gateway   // as in choose
 	candidates []candidate
 	began      time.Time
 	since      time.Time     // answers from this time on count
-	patience   time.Duration // for a ping, before the next gateway gets one
+	patience   time.Duration // how long to wait for a ping before the next gateway is pinged
 }
 
 // candidate is a gateway whose answer a search waits for.
 type candidate struct {
 	*gateway
-	pings int // that had ended before
+	pings int // the gateway's health.pings when it was asked
 	asked time.Time
 }
 
@@ -164,7 +164,7 @@ func (s *search) advance(c *Client) (*gateway, error) {
 		default:
 			hopeful = hopeful || s.expects(g)
 			if g.health.pings > g.pings {
-				wait.Wake(g.wake) // a call has failed since its answer
+				wait.Wake(g.wake) // ping again, because a call has failed since the gateway's answer
 			}
 		}
 	}
@@ -197,12 +197,12 @@ func (s *search) pause() time.Duration {
 	return s.patience
 }
 
-// bars reports whether a gateway is isolated, while a better one has merely failed the call or is slow.
+// bars reports whether g must not be used: it is isolated, while a better gateway has merely failed the call or is slow.
 func (s *search) bars(g *gateway) bool {
 	return g.health.report >= wire.Isolated && anyBetter(s.tried, g)
 }
 
-// hopesForBetter reports whether the search may still find a gateway with a better standing than g.
+// hopesForBetter reports whether the search may still find a gateway with a better readiness than g.
 func (s *search) hopesForBetter(c *Client, g *gateway) bool {
 	return slices.ContainsFunc(c.all, func(other *gateway) bool {
 		if other.health.level(s.began) >= g.health.report || slices.Contains(s.tried, other) {

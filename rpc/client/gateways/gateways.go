@@ -11,7 +11,7 @@
 //     while a healthy gateway has announced the reply, which means that two servers have the query already.
 //   - A gateway with waiting calls is pinged. Its calls fail if it stays silent while another one answers.
 //
-// A gateway answers a ping with its standing, and gets calls only while that report is recent. One that is not
+// A gateway answers a ping with its readiness, and gets calls only while that report is recent. One that is not
 // ready or cut off from its cluster is avoided for as long as a better one answers.
 //
 // With a single address, none of this happens: each call is sent once, and there are no pings.
@@ -74,7 +74,7 @@ type Client struct {
 	monitors sync.WaitGroup
 
 	mu      sync.Mutex
-	updated *gateway      // has got the latest update; nil before the first
+	updated *gateway      // the gateway of the latest update; nil before the first
 	next    int           // the index of the gateway that wins a tie
 	pinged  chan struct{} // closed and replaced whenever a ping ends
 }
@@ -89,10 +89,10 @@ type gateway struct {
 	// Client.mu guards the following fields.
 	health  health
 	leases  map[*Lease]struct{}
-	conns   [poolSize]*rpc.Client  // those that the pool has returned last; nil if there is none
+	conns   [poolSize]*rpc.Client  // the connections that the pool has returned last; nil if there is none
 	calls   [poolSize]int          // the number of leases of each connection
-	updates [updateConnections]int // how many of those on the connections for updates are for updates
-	wanted  bool                   // a call has used or avoided it since the last ping
+	updates [updateConnections]int // for each connection for updates, how many of its leases are for updates
+	wanted  bool                   // whether a call has used or avoided the gateway since the last ping
 }
 
 // New returns a Client for one or more addresses, which must be closed. It connects when it is first used, and

@@ -25,8 +25,8 @@ const (
 	silenceLimit = 3 * time.Second
 )
 
-// A gateway that fails calls may still answer pings, so only a call shows whether it works again.
-// After a failure, it is avoided for a multiple of the time that the failure has cost.
+// A gateway that fails calls may still answer pings, so only a call shows whether it works again. After a failure, the gateway is
+// avoided for a multiple of the time that the failure has cost.
 const (
 	penaltyFactor = 10
 	minPenalty    = time.Second
@@ -38,23 +38,23 @@ type state int
 
 const (
 	healthy   state = iota
-	penalized       // it answers, but has recently failed a call
-	down            // it does not answer
+	penalized       // the gateway answers, but has recently failed a call
+	down            // the gateway does not answer
 )
 
 // health is what a client has observed of a gateway.
 type health struct {
-	heard        time.Time // its last answer
-	silentSince  time.Time // since when a ping has been waiting after that, or zero
-	lost         bool      // a call or ping has ended without an answer since then
+	heard        time.Time // when the gateway last answered
+	silentSince  time.Time // since when a ping has been unanswered after heard, or zero
+	lost         bool      // whether a call or ping has ended without an answer since heard
 	penaltyUntil time.Time
 
-	report   wire.Readiness // its last answer to a ping
+	report   wire.Readiness // the gateway's last answer to a ping
 	reported time.Time
 
 	pinging bool
-	pings   int   // that have ended
-	pingErr error // why the last one got no answer, or nil
+	pings   int   // the number of pings that have ended
+	pingErr error // why the last ping got no answer, or nil
 }
 
 func (h *health) state(now time.Time) state {
@@ -72,7 +72,7 @@ func (h *health) hasReport(now time.Time) bool {
 	return now.Sub(h.reported) < reportLifetime
 }
 
-// level returns the gateway's standing. Without a recent report, it is Good, so that the gateway is asked.
+// level returns the gateway's readiness. Without a recent report, it is wire.Ready, so that the gateway is tried.
 func (h *health) level(now time.Time) wire.Readiness {
 	if !h.hasReport(now) {
 		return wire.Ready
@@ -85,7 +85,7 @@ func (h *health) unreachable(now time.Time) bool {
 	return h.pingErr != nil || h.silence(now) >= pingInterval
 }
 
-// sound reports whether the gateway answers its pings, and with a good standing.
+// sound reports whether the gateway answers its pings, and reports that it is ready.
 func (h *health) sound(now time.Time) bool {
 	return h.report == wire.Ready && !h.unreachable(now)
 }
@@ -101,7 +101,7 @@ func (h *health) silence(now time.Time) time.Duration {
 // answered records an answer, which may be an error.
 func (h *health) answered(now time.Time) {
 	if h.silence(now) >= pingInterval {
-		h.penaltyUntil = time.Time{} // its absence explains the failures, and is over
+		h.penaltyUntil = time.Time{} // the outage explains the failures, and is over
 	}
 	h.heard = now
 	h.silentSince = time.Time{}

@@ -17,7 +17,7 @@ type Lease struct {
 
 	client     *Client
 	gateway    *gateway
-	index      int // of Conn in the gateway's pool, or dedicated
+	index      int // the index of Conn in the gateway's pool, or dedicated
 	lane       lane
 	turnedAway bool // the gateway has refused Conn because it has too many; guarded by Client.mu
 }
@@ -29,10 +29,10 @@ const dedicated = -1
 type lane uint8
 
 const (
-	queryLane    lane = iota // the least busy one for queries
-	updateLane               // the first one for updates that has none
-	pipelineLane             // always the first one for updates
-	followerLane             // likewise, but the call does not count as an update
+	queryLane    lane = iota // the least busy connection for queries
+	updateLane               // the first connection for updates that has no running update
+	pipelineLane             // always the first connection for updates
+	followerLane             // like pipelineLane, but for a prediction that follows an update
 )
 
 // Dial returns a new connection to a gateway that answers, for the caller's exclusive use. Its calls are not retried.
@@ -60,7 +60,7 @@ func (c *Client) Dial(ctx context.Context) (*Lease, error) {
 	}
 }
 
-// Release ends the use of the connection, and closes one from Dial.
+// Release ends the use of the connection. It closes a connection from Dial.
 func (l *Lease) Release() {
 	if l.index == dedicated {
 		l.Conn.Close()
@@ -114,7 +114,6 @@ func (g *gateway) indexFor(in lane) int {
 	return firstUpdateConnection
 }
 
-// connection returns the connection of the pool with an index. The caller holds Client.mu.
 func (g *gateway) connection(index int) (conn *rpc.Client, err error) {
 	g.conns[index], err = g.pool.Client(g.addr, uint64(index))
 	return g.conns[index], err
@@ -138,8 +137,8 @@ func (g *gateway) closeIdle() {
 // isDead reports whether the error of a call shows that an established connection has stopped working.
 func isDead(err error) bool { return !isAnswer(err) && !errors.Is(err, rpc.ErrConnect) }
 
-// finish releases the lease of a call that has ended with err, which may be nil, after waiting since some time.
-// It records what that says about the gateway, and returns the error for the caller.
+// finish releases the lease of a call that has waited from since, and has ended with err, which may be nil. It records what that
+// says about the gateway, and returns the error for the caller.
 func (l *Lease) finish(err error, since time.Time) error {
 	l.Release()
 	if errors.Is(err, context.Canceled) {

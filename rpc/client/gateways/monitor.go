@@ -37,7 +37,7 @@ func (c *Client) monitor(g *gateway) {
 	}
 }
 
-// ping finds out whether a gateway answers, and its standing.
+// ping finds out whether a gateway answers, and how ready it is.
 func (c *Client) ping(g *gateway) {
 	c.mu.Lock()
 	g.wanted = false
@@ -50,7 +50,7 @@ func (c *Client) ping(g *gateway) {
 	ctx, cancel := context.WithTimeout(c.ctx, pingLimit)
 	defer cancel()
 	result, reused, err := c.askStanding(ctx, g)
-	if reused && isDead(err) { // which says nothing about a new connection
+	if reused && isDead(err) { // a dead old connection says nothing about a new one
 		result, _, err = c.askStanding(ctx, g)
 	}
 
@@ -71,8 +71,8 @@ func (c *Client) ping(g *gateway) {
 	c.pinged = make(chan struct{})
 }
 
-// askStanding sends a ping, and reports whether that was on the connection of an earlier one. It waits for such a
-// connection only until silenceLimit.
+// askStanding pings g for its readiness, and reports whether it reused the connection of an earlier ping. It waits on a reused
+// connection only for silenceLimit.
 func (c *Client) askStanding(ctx context.Context, g *gateway) (result []byte, reused bool, err error) {
 	c.mu.Lock()
 	previous := g.conns[connections]
@@ -115,7 +115,7 @@ func (c *Client) abandon(g *gateway) {
 		return
 	}
 
-	// If the network has just returned for all, the answers of this gateway are about to arrive, too.
+	// If the network has just recovered, the answers of this gateway are about to arrive, too.
 	wait.Sleep(c.ctx, pingInterval)
 
 	var leases []*Lease

@@ -6,11 +6,11 @@ import "context"
 // keeps their order. It is for one goroutine, which must wait for the calls in the order in which it has sent them.
 type Pipeline struct {
 	client  *Client
-	gateway *gateway // of the pending calls
+	gateway *gateway // the gateway of the pending calls
 	pending int
 	failed  bool // the gateway has failed one of the calls since it was chosen
-	leaving bool // another gateway has a better standing
-	stopped bool // by StopRetrying
+	leaving bool // another gateway has a better readiness
+	stopped bool // whether StopRetrying was called
 }
 
 // Pipeline returns an empty pipeline.
@@ -27,7 +27,7 @@ func (p *Pipeline) StopRetrying() { p.stopped = true }
 // called once, and params must not change until it returns.
 func (p *Pipeline) Send(ctx context.Context, method string, params []byte, idempotent bool) (wait func() ([]byte, error)) {
 	r := request{method: method, params: params, idempotent: idempotent}
-	if p.Draining() { // the caller repeats a call that has failed everywhere
+	if p.Draining() { // the caller is retrying a call that has failed on all gateways
 		return func() ([]byte, error) { return p.client.call(ctx, r) }
 	}
 

@@ -10,7 +10,7 @@ import (
 
 // This file discards the predictions that hedges and retries leave on servers; see package attemptid.
 
-// identified returns the params for an attempt. It gives one of predict an id, if another gateway may get the call, too.
+// identified returns the params for an attempt. It adds an id to a call of predict if another gateway may get that call, too.
 func (a *attempt) identified() []byte {
 	if a.method != attemptid.Predict || !a.client.Several() {
 		return a.params
@@ -24,7 +24,8 @@ func (a *attempt) identified() []byte {
 	return params
 }
 
-// discard tells the cluster that the caller does not get the answer to the attempt with an id, unless that is 0.
+// discard tells the cluster to drop the prediction of the attempt id, whose answer the caller does not get. An id of 0 is
+// ignored.
 func (c *Client) discard(r request, id attemptid.ID) {
 	if id != 0 {
 		c.discards.Add(attemptid.Destination{Model: string(modelName(r.params))}, id)
