@@ -8,11 +8,11 @@ const ChallengerSuffix = "@challenger"
 // Version is what users see of an archived version of a model.
 type Version struct {
 	Number   uint64             `json:"version"`
-	Time     time.Time          `json:"time"` // it has no later update
+	Time     time.Time          `json:"time"` // the version contains no update after this time
 	Examples uint64             `json:"examples"`
 	Size     int64              `json:"size"`
 	Quality  map[string]float64 `json:"quality,omitempty"`
-	// Cause is the command before which it was kept, or Scheduled.
+	// Cause is the command before which the version was kept, or Scheduled.
 	Cause string `json:"cause,omitempty"`
 	// After is the command that has brought the model, if the version was kept only because it had none. It is AfterFile
 	// if the version is imported.
@@ -31,7 +31,7 @@ func (v Version) Imported() bool { return v.After == AfterFile }
 // When returns the local time of a version. It is rounded up, so that it is not before the version.
 func (v Version) When() string { return v.Time.Add(time.Second - 1).Local().Format(time.DateTime) }
 
-// Replacement is a moment at which another model took the place of the one that answered.
+// Replacement records that the served model was replaced by another, as by a load, a clear or a rollback.
 type Replacement struct {
 	Time time.Time `json:"time"`
 	// Cause is the command that has replaced the model, such as Rollback. It is empty for the first model of a history.

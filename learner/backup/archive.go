@@ -246,7 +246,6 @@ func isDatabase(file io.ReaderAt) bool {
 
 var errTruncated = errors.New("its end is missing")
 
-// readEntries returns the regular files in a tar archive, and their names in its order.
 func readEntries(file *io.SectionReader) (names []string, entries map[string]*io.SectionReader, err error) {
 	const trailer = 2 * 512 // bytes that end an archive
 	entries = make(map[string]*io.SectionReader)

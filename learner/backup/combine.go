@@ -148,7 +148,6 @@ func (e *unpacked) findsStrays() bool {
 	return false
 }
 
-// add gives the engine the model in a file.
 func (e *unpacked) add(f *modelfile.File) error {
 	r, err := f.Model()
 	if err != nil {
@@ -175,7 +174,6 @@ func read(m model) (*modelfile.File, error) {
 	return modelfile.Parse(b)
 }
 
-// newEngine returns an engine that combines models for a place.
 func newEngine(typ, text string, p *place) (*unpacked, error) {
 	return buildEngine(typ, text, engine.Env{ID: p.self.Identity.String(), Cluster: p.ring != nil, Peers: p, Combine: true})
 }

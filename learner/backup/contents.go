@@ -53,7 +53,6 @@ type description struct {
 	Away map[string]string `json:"away,omitempty"`
 }
 
-// readContents reads the entry versionName or contentsName.
 func readContents(name string, entry *io.SectionReader) (c contents, err error) {
 	if entry.Size() > maxContents {
 		return c, fmt.Errorf("%s has more than %d bytes", name, maxContents)

@@ -160,7 +160,6 @@ func (s state) hasParts(loaded manifest.Servers) error {
 	return nil
 }
 
-// describe returns what an archive records about the cluster.
 func (s state) describe() description {
 	layout := s.manifest.Ring.Layout()
 	d := description{Tokens: layout.Tokens, Machines: layout.Machines, LastID: s.lastID, Away: map[string]string{}}

@@ -67,7 +67,6 @@ func ConfigText(ctx context.Context, c coord.Coordinator, recorded string) (stri
 	return string(node.Data), nil
 }
 
-// configFields returns pointers to all fields of m that can hold a configuration.
 func (m *Model) configFields() []*string {
 	fields := []*string{&m.NextConfig}
 	if m.Fallback != nil {

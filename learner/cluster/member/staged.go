@@ -112,7 +112,6 @@ func (f *follower) keepsRing(ctx context.Context) bool {
 	return err == nil && len(now.Ring.Layouts) == 1 && next.Ring.Layout().SameOwners(now.Ring.Layout())
 }
 
-// write writes the file of a staged model, if there is a state directory.
 func (f *follower) write(s *staged, file *modelfile.File) error {
 	dir := f.Member.Dir
 	if dir == "" {

@@ -58,7 +58,6 @@ func (b *sharingDelayTracker) noteShared() {
 	}
 }
 
-// clear records that nothing is left to share.
 func (b *sharingDelayTracker) clear() {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -33,7 +33,6 @@ func peersAtHalvingDistances(nodes []coord.Identity, self coord.Identity) []coor
 	return peers
 }
 
-// randomPeer chooses one other server uniformly.
 func randomPeer(nodes []coord.Identity, self coord.Identity) []coord.Identity {
 	all := otherServers(nodes, self)
 	if len(all) == 0 {

@@ -62,7 +62,6 @@ type Round struct {
 // is at most one round a second.
 const recentRounds = 180
 
-// roundHistory collects the statistics of a mixer.
 type roundHistory struct {
 	mu sync.Mutex
 	s  Stats
@@ -88,7 +87,6 @@ func (h *roundHistory) addReceivedRound(r Round) {
 	h.s.Recent = append(h.s.Recent, r)
 }
 
-// countLedRound counts a round that this server has led. err is nil if the round has succeeded.
 func (h *roundHistory) countLedRound(err error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

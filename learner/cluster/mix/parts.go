@@ -380,7 +380,6 @@ func (t *chunkedTransfers) call(ctx context.Context, pool *rpc.Pool, addr, metho
 	})
 }
 
-// exchangeParts sends the parts of a call's argument, and receives those of its result.
 func (t *chunkedTransfers) exchangeParts(ctx context.Context, pool *rpc.Pool, addr, method string, argument []byte, turn <-chan struct{}) ([]byte, error) {
 	id := rand.Uint64()
 	var reply []byte

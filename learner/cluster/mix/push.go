@@ -133,7 +133,6 @@ func (m *pushMixer) exchangeOnce(ctx context.Context) (err error) {
 	return m.exchangeWithChosenPeers(ctx)
 }
 
-// exchangeWithChosenPeers exchanges rows with every peer that the strategy chooses.
 func (m *pushMixer) exchangeWithChosenPeers(ctx context.Context) error {
 	start := time.Now()
 	list, err := coord.FetchNodes(ctx, m.Coordinator, coord.NodesPath(m.Type, m.Name))

@@ -323,7 +323,6 @@ func (r *roundRunner) sendMixedDiffToServers(ctx context.Context, list []coord.I
 	return missed, leftCopies
 }
 
-// putOriginalDiffTo sends the mixed diff of a round to the server at addr, in the original Jubatus's format.
 func (r *roundRunner) putOriginalDiffTo(ctx context.Context, pool *rpc.Pool, addr string, sent encodedResult) error {
 	_, err := r.transfers.call(ctx, pool, addr, "put_diff", sent.chunkedArgument, nil)
 	switch {

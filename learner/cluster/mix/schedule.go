@@ -135,14 +135,12 @@ func (c *mixScheduler) markUpdatesShared() {
 	c.examples = exampleCounts{all, all, all, all}
 }
 
-// unsharedExamples returns the number of examples that no MIX has shared yet.
 func (c *mixScheduler) unsharedExamples() uint64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.examples.all - c.examples.shared
 }
 
-// unsharedUpdates returns the number of updates that no MIX has shared yet, and when the last MIX ended.
 func (c *mixScheduler) unsharedUpdates() (updates uint64, last time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -32,12 +32,10 @@ type lockTenureState struct {
 	age  time.Duration
 }
 
-// mayKeepLock reports whether the master may keep the lock for another round.
 func (f lockTenureState) mayKeepLock() bool {
 	return f.needsLockOnlyToShareUpdates && f.allDiffsCurrent && !f.contested && f.timeUntilLockRelease() > 0
 }
 
-// timeUntilLockRelease returns how much longer the master may keep its lock if no further round takes place.
 func (f lockTenureState) timeUntilLockRelease() time.Duration {
 	return min(maxTenureIdleTime-f.idle, maxTenure-f.age)
 }

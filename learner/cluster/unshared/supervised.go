@@ -74,7 +74,6 @@ func (p *Persister) rememberPart() {
 	}
 }
 
-// remembersPart reports whether rememberPart has recorded the part that is saved now.
 func (p *Persister) remembersPart() bool {
 	stamp, err := os.ReadFile(filepath.Join(p.state, stampFile))
 	return err == nil && string(stamp) == p.file.stamp()

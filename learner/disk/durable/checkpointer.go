@@ -106,7 +106,6 @@ func (c *checkpointInfo) isNextCheckpointDue(now time.Time, period time.Duration
 	return outdated && (age >= period || long) && pauseAmortized
 }
 
-// start writes checkpoints until stop is called.
 func (c *checkpointer) start(ctx context.Context) {
 	ctx, c.cancel = context.WithCancel(ctx)
 	c.worker.Go(func() { c.runWorker(ctx) })

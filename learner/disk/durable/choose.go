@@ -19,10 +19,10 @@ type Rank uint8
 
 // The ranks.
 const (
-	RankUnknown  Rank = iota // it has never seen a manifest
-	RankForeign              // it belongs to another cluster
-	RankFormer               // it is not in the roster
-	RankEnrolled             // it is in the roster
+	RankUnknown  Rank = iota // the directory has no cached manifest
+	RankForeign              // the directory belongs to another cluster
+	RankFormer               // the directory's server is not in the roster
+	RankEnrolled             // the directory's server is in the roster
 )
 
 // The default state directories of a cluster's servers on one machine share a folder. Each is named after the address

@@ -12,7 +12,6 @@ import (
 
 // This file records that the model was cleared or replaced. An epoch is the period from one such event to the next.
 
-// clearMethod is the name under which the clearing of the model is journaled.
 const clearMethod = "clear"
 
 // recordClear journals c as the clear that begins the present epoch, so that earlier changes are never replayed into a
@@ -64,7 +63,6 @@ func (r *journalRecorder) installModelAndVersion(commit func(), version changes.
 	r.epochStart = since
 }
 
-// resetImportAndMixFlags clears the flags that describe the model from before it was cleared or replaced.
 func (r *journalRecorder) resetImportAndMixFlags() {
 	r.modelImported.Store(false)
 	r.diffSent.Store(false)

@@ -51,7 +51,6 @@ func firstMissingRecord(incarnations []incarnationSpan, has changes.VersionVecto
 	return 0, false
 }
 
-// changesOf returns the set of all changes that the server has made in the given incarnations.
 func changesOf(incarnations []incarnationSpan) changes.VersionVector {
 	set := make(changes.VersionVector, len(incarnations))
 	for _, r := range incarnations {

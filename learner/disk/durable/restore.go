@@ -53,7 +53,6 @@ const (
 	restoreToCheckpoint                       // Store.Replay writes a checkpoint of the model
 )
 
-// progressLogPeriod is the time between two log lines about the progress of a replay.
 const progressLogPeriod = 5 * time.Second
 
 // restore loads the last intact checkpoint, replays the journal after it, and returns the number of the next record. In

@@ -47,7 +47,6 @@ const (
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// segment is a file of a journal.
 type segment struct {
 	path  string
 	first uint64 // number of its first record

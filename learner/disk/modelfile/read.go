@@ -177,7 +177,6 @@ func (d *decoder) head(size int64) error {
 	return nil
 }
 
-// file returns the file with these user data, which come after the head.
 func (d *decoder) file(user []byte) (*File, error) {
 	d.sum.Write(user)
 	system, err := d.end()
@@ -187,7 +186,6 @@ func (d *decoder) file(user []byte) (*File, error) {
 	return &File{d.program, system, user}, nil
 }
 
-// end checks the checksum, and returns the system data.
 func (d *decoder) end() (System, error) {
 	if uint32(d.sum) != d.stored {
 		return System{}, failure("invalid crc32 checksum: %x, expected %x", uint32(d.sum), d.stored)

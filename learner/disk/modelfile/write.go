@@ -20,7 +20,6 @@ func Write(path string, mode os.FileMode, s System, model []byte) error {
 	})
 }
 
-// replace atomically replaces the file at path with what write writes.
 func replace(path string, mode os.FileMode, write func(io.Writer) error) error {
 	if info, err := os.Lstat(path); err == nil && !info.Mode().IsRegular() {
 		return &Error{"cannot open output file", errors.New("not a regular file")}

@@ -67,7 +67,6 @@ func (h *health) state(now time.Time) state {
 	return healthy
 }
 
-// hasReport reports whether the gateway has recently answered a ping.
 func (h *health) hasReport(now time.Time) bool {
 	return now.Sub(h.reported) < reportLifetime
 }
@@ -90,7 +89,6 @@ func (h *health) sound(now time.Time) bool {
 	return h.report == wire.Ready && !h.unreachable(now)
 }
 
-// silence returns for how long the gateway has ignored pings.
 func (h *health) silence(now time.Time) time.Duration {
 	if h.silentSince.IsZero() {
 		return 0
