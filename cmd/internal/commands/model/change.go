@@ -168,9 +168,21 @@ func (o *updateOptions) parse([]string) error {
 	return err
 }
 
+// update changes the configuration of a model, the policy for its versions, or both.
+type update struct {
+	*run
+	options *updateOptions
+
+	// These fields are only set with --config.
+	model        recorded
+	before, text string        // the stored configuration and the new one
+	next         *config.Value // text, parsed
+}
+
 func (r *run) update(o *updateOptions) error {
+	u := &update{run: r, options: o}
 	if o.config == "" {
-		return r.setPolicy(o)
+		return u.setPolicy()
 	}
 	m, err := r.find(r.args[0])
 	if err != nil {
@@ -184,92 +196,93 @@ func (r *run) update(o *updateOptions) error {
 	if err != nil {
 		return err
 	}
-	text = []byte(newmodel.Config(m.Type, string(text), r.learnedWith(m, string(before))))
-	r.warnOfIgnored(text)
-	next, err := check(m.Type, text, o.config)
+	u.model, u.before = m, string(before)
+	u.text = newmodel.Config(m.Type, string(text), u.learnedWith())
+	r.warnOfIgnored([]byte(u.text))
+	u.next, err = check(m.Type, []byte(u.text), o.config)
 	if err == nil {
 		err = replace.Settled(m.name, m.Model)
 	}
 	if err == nil && m.Challenger {
-		err = cannotChallenge(m.Type, string(text))
+		err = cannotChallenge(m.Type, u.text)
 	}
-	if err == nil && hasDefaultLabel(next) {
+	if err == nil && hasDefaultLabel(u.next) {
 		if _, none := r.findTrial(); none == nil {
 			err = fmt.Errorf("%w. End the trial first: jubatus model try %s --stop", errDefaultLabel, r.args[0])
 		}
 	}
 	if err == nil && o.keep.given() {
-		m.Versions.Policy, err = o.keep.apply(m.Versions.Policy)
+		u.model.Versions.Policy, err = o.keep.apply(m.Versions.Policy)
 	}
 	if err != nil {
 		return err
 	}
-	return r.updateConfig(m, before, text, next, o)
+	return u.updateConfig()
 }
 
-// updateConfig gives a model a valid configuration in place of before. Its policy changes only once the user has agreed.
-func (r *run) updateConfig(m recorded, before, text []byte, next *config.Value, o *updateOptions) error {
-	name := m.name
+// updateConfig applies the new configuration, which is valid. The policy changes only after the user has agreed.
+func (u *update) updateConfig() error {
+	m, name, next := u.model, u.model.name, u.next
 	var err error
-	if v, err := config.Parse(before); err == nil && config.Equal(v, next) {
-		if err := r.setPolicy(o); err != nil {
+	if v, err := config.Parse([]byte(u.before)); err == nil && config.Equal(v, next) {
+		if err := u.setPolicy(); err != nil {
 			return err
 		}
 		if m.Fallback != nil { // and its servers may still reject it
-			return r.awaitConfig(m, string(before))
+			return u.awaitConfig(u.before)
 		}
-		r.printf("%s has this configuration already\n", name)
+		u.printf("%s has this configuration already\n", name)
 		return nil
 	}
-	if err := r.network.CheckConfig(r.ctx, r.c, m.Model, string(text)); err != nil {
+	if err := u.network.CheckConfig(u.ctx, u.c, m.Model, u.text); err != nil {
 		return err
 	}
-	learned := r.learnedWith(m, string(before))
+	learned := u.learnedWith()
 	kept := durable.Keeps(m.Type, learned, next)
 	if kept {
-		unapplied, err := r.checkColumns(m, learned, next)
+		unapplied, err := u.checkColumns(learned)
 		if err != nil {
 			return err
 		}
-		r.printf("%s keeps what it has learned. It does not answer while its servers restart.\n", name)
-		r.warnOfUnapplied(unapplied)
+		u.printf("%s keeps what it has learned. It does not answer while its servers restart.\n", name)
+		u.warnOfUnapplied(unapplied)
 	} else {
-		r.printf("%s loses what it has learned, and begins empty: its model does not fit this configuration.\n", name)
-		r.printf("%s", describeConflicts(m.Type, learned, next))
+		u.printf("%s loses what it has learned, and begins empty: its model does not fit this configuration.\n", name)
+		u.printf("%s", describeConflicts(m.Type, learned, next))
 		if !m.Versions.Keeps() {
-			r.printf("%s", advice(name))
+			u.printf("%s", advice(name))
 		}
 	}
-	if o.dryRun {
-		return r.setPolicy(o) // which only prints it
+	if u.options.dryRun {
+		return u.setPolicy() // which only prints it
 	}
 	if !kept {
-		err = r.confirm("Change the configuration?")
+		err = u.confirm("Change the configuration?")
 	}
 	if err == nil {
-		err = r.setPolicy(o) // first, so that it applies to the version before the change
+		err = u.setPolicy() // first, so that it applies to the version before the change
 	}
 	if err == nil && m.Versions.Keeps() {
 		// An update is also the repair of a model whose servers do not start.
-		if _, failed := r.keepBefore(versions.Update); failed != nil {
-			if r.overtaken(m.cluster, string(before), string(text)) { // which is why its servers do not run
+		if _, failed := u.keepBefore(versions.Update); failed != nil {
+			if u.overtaken() { // which is why its servers do not run
 				return replace.ErrOvertaken
 			}
-			r.warn(failed.Error())
-			if err = r.ctx.Err(); err == nil && !kept {
-				err = r.confirm("Change the configuration all the same?")
+			u.warn(failed.Error())
+			if err = u.ctx.Err(); err == nil && !kept {
+				err = u.confirm("Change the configuration all the same?")
 			}
 		}
 	}
 	if err == nil {
-		err = r.change(m, func(_ wanted.Record, now *wanted.Model) error {
-			return r.replaceConfig(m.cluster, now, wanted.Fallback{Config: string(before), Keeps: kept}, string(text))
+		err = u.change(m, func(_ wanted.Record, now *wanted.Model) error {
+			return u.replaceConfig(now, kept)
 		})
 	}
 	if err != nil {
 		return err
 	}
-	return r.awaitConfig(m, string(text))
+	return u.awaitConfig(u.text)
 }
 
 // describeConflicts returns a line that names what keeps a model from fitting the next configuration, or nothing.
@@ -284,41 +297,44 @@ func describeConflicts(typ, learned string, next *config.Value) string {
 }
 
 // overtaken reports whether replaceConfig is known to fail, because another command has changed the model.
-func (r *run) overtaken(cluster, before, text string) bool {
-	record, err := wanted.Read(r.ctx, r.c)
-	now, exists := record.Models[cluster]
-	return err == nil && exists && errors.Is(r.replaceConfig(cluster, &now, wanted.Fallback{Config: before}, text), replace.ErrOvertaken)
+func (u *update) overtaken() bool {
+	record, err := wanted.Read(u.ctx, u.c)
+	now, exists := record.Models[u.model.cluster]
+	return err == nil && exists && errors.Is(u.replaceConfig(&now, false), replace.ErrOvertaken)
 }
 
 // learnedWith returns the configuration of a model's data. After the restore of an earlier snapshot, that is not the stored one.
-func (r *run) learnedWith(m recorded, stored string) string {
-	record, err := manifest.Store{Coordinator: r.c, Type: m.Type, Name: m.cluster}.Read(r.ctx)
+func (u *update) learnedWith() string {
+	m := u.model
+	record, err := manifest.Store{Coordinator: u.c, Type: m.Type, Name: m.cluster}.Read(u.ctx)
 	if err != nil || record.Legacy || m.Fallback != nil { // with a fallback, servers are about to record the stored one
-		return stored
+		return u.before
 	}
 	return record.Epoch.Config
 }
 
-// replaceConfig gives the model of a cluster its next configuration, if it still has the one that the user has agreed to replace.
-func (r *run) replaceConfig(cluster string, m *wanted.Model, before wanted.Fallback, text string) error {
-	stored, err := coord.ReadConfig(r.ctx, r.c, m.Type, cluster)
+// replaceConfig records the new configuration in m, if m still has the one that the user has agreed to replace.
+// kept is whether the model's data fit the new configuration.
+func (u *update) replaceConfig(m *wanted.Model, kept bool) error {
+	before := wanted.Fallback{Config: u.before, Keeps: kept}
+	stored, err := coord.ReadConfig(u.ctx, u.c, m.Type, u.model.cluster)
 	switch present := cmp.Or(m.NextConfig, string(stored)); {
-	case err != nil, wanted.SameConfig(present, text):
+	case err != nil, wanted.SameConfig(present, u.text):
 		return err
 	case present != before.Config || m.NextConfig != "" || m.Source != nil:
 		return replace.ErrOvertaken
 	case m.Fallback != nil: // the present configuration has never worked
 		before = wanted.Fallback{Config: m.Fallback.Config, Keeps: m.Fallback.Keeps && before.Keeps}
 	}
-	m.NextConfig, m.Fallback, m.Rejected = text, &before, ""
+	m.NextConfig, m.Fallback, m.Rejected = u.text, &before, ""
 	return nil
 }
 
 // awaitConfig waits until a model answers with a configuration, and reports that.
-func (r *run) awaitConfig(m recorded, text string) error {
-	name, rejected := m.name, ""
+func (u *update) awaitConfig(text string) error {
+	m, name, rejected := u.model, u.model.name, ""
 	overtaken := fmt.Errorf("another command has given %s another configuration meanwhile", name)
-	err := r.await(m, func(o diagnosis.Observation) error {
+	err := u.await(m, func(o diagnosis.Observation) error {
 		if next := o.Model.NextConfig; o.Model.Rejected == "" && next != "" && !wanted.SameConfig(next, text) {
 			return overtaken
 		}
@@ -331,10 +347,10 @@ func (r *run) awaitConfig(m recorded, text string) error {
 	if err != nil {
 		return err
 	}
-	if stored, err := coord.ReadConfig(r.ctx, r.c, m.Type, m.cluster); err != nil || string(stored) != text {
+	if stored, err := coord.ReadConfig(u.ctx, u.c, m.Type, m.cluster); err != nil || string(stored) != text {
 		return cmp.Or(err, overtaken)
 	}
-	r.printf("%s answers, with the new configuration\n", name)
+	u.printf("%s answers, with the new configuration\n", name)
 	return nil
 }
 
@@ -352,7 +368,7 @@ func (r *run) delete(*deleteOptions) error {
 		err = r.confirm(advice(name) + "Delete " + name + " and all that it has learned?")
 	}
 	if err == nil && m.Challenger {
-		err = r.handOver(m)
+		err = retirement{r, m}.handOver()
 	}
 	if err != nil {
 		return err

@@ -17,35 +17,35 @@ import (
 
 // checkColumns fails if a model that is to be kept has learned a column with another kind than the next configuration declares.
 // It returns the columns whose next declarations will not apply. stored is the configuration for a model that does not answer.
-func (r *run) checkColumns(m recorded, stored string, next *config.Value) (unapplied []string, err error) {
-	text, columns := r.readColumns(m)
+func (u *update) checkColumns(stored string) (unapplied []string, err error) {
+	text, columns := u.readColumns()
 	present, err := config.Parse([]byte(cmp.Or(text, stored)))
 	if err != nil {
 		return nil, err
 	}
 
-	if keys := declared.Conflicts(m.Type, present, next); len(keys) > 0 {
+	if keys := declared.Conflicts(u.model.Type, present, u.next); len(keys) > 0 {
 		err = fmt.Errorf("the model has learned %s with other declarations, which its method get_config returns", display.Some(keys))
 	} else if columns != nil {
-		err = declared.Misfits(declared.Added(m.Type, present, next), columns)
+		err = declared.Misfits(declared.Added(u.model.Type, present, u.next), columns)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("nothing was changed, because %w. To begin empty with the new configuration, call the method clear first", err)
 	}
-	return declared.Unapplied(next, present, declared.AcceptsGuesses(m.Type, next)), nil
+	return declared.Unapplied(u.next, present, declared.AcceptsGuesses(u.model.Type, u.next)), nil
 }
 
 // readColumns returns a server's results of get_config and get_columns. They are empty if no server has them: an update is also the
 // repair of a model whose servers do not start.
-func (r *run) readColumns(m recorded) (text string, columns []byte) {
-	ctx, cancel := context.WithTimeout(r.ctx, fleet.RequestLimit)
+func (u *update) readColumns() (text string, columns []byte) {
+	ctx, cancel := context.WithTimeout(u.ctx, fleet.RequestLimit)
 	defer cancel()
 
-	servers, _ := coord.FetchNodes(ctx, r.c, coord.ActivesPath(m.Type, m.cluster))
+	servers, _ := coord.FetchNodes(ctx, u.c, coord.ActivesPath(u.model.Type, u.model.cluster))
 	for _, server := range servers {
-		result, err := r.network.Call(ctx, server.Addr(), "get_config", "")
+		result, err := u.network.Call(ctx, server.Addr(), "get_config", "")
 		if err == nil {
-			columns, _ = r.network.Call(ctx, server.Addr(), "get_columns", "")
+			columns, _ = u.network.Call(ctx, server.Addr(), "get_columns", "")
 			return mpack.Decode(new(mpack.NewReader(result))).String(), columns
 		}
 	}
@@ -53,9 +53,9 @@ func (r *run) readColumns(m recorded) (text string, columns []byte) {
 }
 
 // warnOfUnapplied names the columns that keep their declarations.
-func (r *run) warnOfUnapplied(keys []string) {
+func (u *update) warnOfUnapplied(keys []string) {
 	if len(keys) > 0 {
-		r.warn(fmt.Sprintf(`the model keeps its own declarations of %s. To change one, declare it with "guessed": false. `+
+		u.warn(fmt.Sprintf(`the model keeps its own declarations of %s. To change one, declare it with "guessed": false. `+
 			"A column that the model has learned can become ignored, but get no other kind (docs/editions.md)", display.Some(keys)))
 	}
 }

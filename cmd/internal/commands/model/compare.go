@@ -38,18 +38,18 @@ const statusLimit = 3 * time.Second
 
 // comparison compares the models of a trial. One without an active server leaves it undecided. For other types than
 // classifiers and regressions, it only counts the copies.
-func (r *run) comparison(t trial) (c comparison, err error) {
+func (t trial) comparison() (c comparison, err error) {
 	now := paired.Trial{Regression: t.Type == "regression", Challenger: wanted.Side(t.Challenger)}
 	silent := ""
 	var epochs [2]manifest.Epoch
 	for side, cluster := range wanted.Clusters(t.Name) {
-		record, err := manifest.Store{Coordinator: r.c, Type: t.Type, Name: cluster}.Read(r.ctx)
+		record, err := manifest.Store{Coordinator: t.c, Type: t.Type, Name: cluster}.Read(t.ctx)
 		if err != nil {
 			return c, err
 		}
 		epochs[side] = record.Epoch
 		now.Models[side] = wire.ModelID(record.Epoch.Number, record.Epoch.Config)
-		actives, err := coord.FetchNodes(r.ctx, r.c, coord.ActivesPath(t.Type, cluster))
+		actives, err := coord.FetchNodes(t.ctx, t.c, coord.ActivesPath(t.Type, cluster))
 		if err != nil {
 			return c, err
 		}
@@ -57,7 +57,7 @@ func (r *run) comparison(t trial) (c comparison, err error) {
 			silent = map[string]string{t.Current: "the current model", t.Challenger: "the challenger"}[cluster]
 		}
 	}
-	tallies, pending, err := r.tallies(t.Pair)
+	tallies, pending, err := t.tallies()
 	c = comparison{paired.Decide(now, tallies), pending}
 	if c.Better == paired.Challenger && t.diverged(epochs) {
 		c.Better = paired.Undecided
@@ -71,23 +71,23 @@ func (r *run) comparison(t trial) (c comparison, err error) {
 }
 
 // tallies returns those of all proxies that have taken part in a trial, and the number of their pending copies.
-func (r *run) tallies(pair wanted.Pair) (_ []paired.Tally, pending uint64, err error) {
-	statuses, err := r.proxies(r.ctx, pair.Type, pair.Name) // first, so that the tallies have all that is not pending
+func (t trial) tallies() (_ []paired.Tally, pending uint64, err error) {
+	statuses, err := t.proxies(t.ctx, t.Type, t.Name) // first, so that the tallies have all that is not pending
 	if err != nil {
 		return nil, 0, err
 	}
-	byRun, err := paired.Recorded(r.ctx, r.c, pair)
-	ctx, cancel := context.WithTimeout(r.ctx, statusLimit)
+	byRun, err := paired.Recorded(t.ctx, t.c, t.Pair)
+	ctx, cancel := context.WithTimeout(t.ctx, statusLimit)
 	defer cancel()
 	var mu sync.Mutex
 	var calls sync.WaitGroup
 	for addr, status := range statuses {
-		if status.Pair != pair {
+		if status.Pair != t.Pair {
 			continue
 		}
 		pending += status.Pending
 		calls.Go(func() {
-			tally, err := r.tallyOf(ctx, addr, pair)
+			tally, err := t.tallyOf(ctx, addr)
 			if err != nil {
 				return // what it has recorded counts
 			}
@@ -100,8 +100,8 @@ func (r *run) tallies(pair wanted.Pair) (_ []paired.Tally, pending uint64, err e
 	return slices.SortedFunc(maps.Values(byRun), func(a, b paired.Tally) int { return strings.Compare(a.Incarnation, b.Incarnation) }), pending, err
 }
 
-func (r *run) tallyOf(ctx context.Context, proxy string, pair wanted.Pair) (tally paired.Tally, err error) {
-	result, err := r.network.Call(ctx, proxy, paired.Method, pair.Trial)
+func (t trial) tallyOf(ctx context.Context, proxy string) (tally paired.Tally, err error) {
+	result, err := t.network.Call(ctx, proxy, paired.Method, t.Trial)
 	if err != nil {
 		return tally, err
 	}
@@ -128,7 +128,7 @@ func (r *run) compare(o *compareOptions) error {
 		return fmt.Errorf("only classifiers and regressions measure their answers, so a %s model cannot be compared. "+
 			"To examine its challenger: jubatus model export %s@challenger", t.Type, t.Name)
 	}
-	c, err := r.comparison(t)
+	c, err := t.comparison()
 	if err != nil {
 		return err
 	}

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/cli/command"
 	"github.com/jubatus/jubatus-go/cmd/internal/cli/display"
 	"github.com/jubatus/jubatus-go/learner/backup"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -39,47 +38,47 @@ func (r *run) readPositions(c *rpc.Client, limit time.Duration) (positions.Map, 
 	return state.Positions, err
 }
 
-// confirmRollback asks whether to go back, and returns the target with the positions at which consumers are to continue.
+// confirmTarget asks whether to go back, and gives the target the positions at which consumers are to continue.
 // consequence is a further line for the question, or empty.
-func (r *run) confirmRollback(m versioned, to target, o *rollbackOptions, consequence string) (target, error) {
+func (r *rollback) confirmTarget(consequence string) error {
 	limit := positionsLimit
-	if o.skipRecords.Value { // which cannot be done without the positions
+	if r.options.skipRecords.Value { // which cannot be done without the positions
 		limit = listLimit
 	}
-	present, _ := m.positions(limit) // The model may need the rollback to start at all.
-	skip, err := r.skipsRecords(present, o.skipRecords)
+	present, _ := r.model.positions(limit) // The model may need the rollback to start at all.
+	skip, err := r.skipsRecords(present)
 	if err != nil {
-		return to, err
+		return err
 	}
-	if err := r.confirm(fmt.Sprintf("%s goes back to %s. The present model is kept.\n%sGo back?", r.args[0], to.what, consequence)); err != nil {
-		return to, err
+	if err := r.confirm(fmt.Sprintf("%s goes back to %s. The present model is kept.\n%sGo back?", r.args[0], r.to.what, consequence)); err != nil {
+		return err
 	}
 	if !skip && !present.HasSkipped() {
-		return to, nil
+		return nil
 	}
 
-	file, err := r.modelOf(m, to)
+	file, err := r.targetModel()
 	if err != nil {
-		return to, err
+		return err
 	}
 	if skip {
 		// The consumers have continued during the question and the download.
-		if present, err = m.positions(limit); err != nil {
-			return to, fmt.Errorf("nothing was changed, because it is not known which records the model has learned: %w. "+
+		if present, err = r.model.positions(limit); err != nil {
+			return fmt.Errorf("nothing was changed, because it is not known which records the model has learned: %w. "+
 				"Try again, or give the consumers --exclude FROM..TO instead", err)
 		}
 	}
 
 	file, changed, err := file.ChangePositions(func(own positions.Map) positions.Map { return positions.RolledBack(own, present, skip) })
 	if changed {
-		to.file = &file
+		r.to.file = &file
 	}
-	return to, err
+	return err
 }
 
 // skipsRecords reports whether the user wants to discard the records since a rollback's target, instead of learning them again.
-func (r *run) skipsRecords(present positions.Map, option command.Option[bool]) (bool, error) {
-	if option.Given || len(present) == 0 {
+func (r *rollback) skipsRecords(present positions.Map) (bool, error) {
+	if option := r.options.skipRecords; option.Given || len(present) == 0 {
 		return option.Value, nil
 	}
 
@@ -103,10 +102,10 @@ func (r *run) skipsRecords(present positions.Map, option command.Option[bool]) (
 	return false, errors.New("nothing was changed; answer refill or skip, or use --skip_records")
 }
 
-// modelOf returns the model file of a target.
-func (r *run) modelOf(m versioned, to target) (backup.Merged, error) {
-	if to.file != nil {
-		return *to.file, nil
+// targetModel returns the model file of the target.
+func (r *rollback) targetModel() (backup.Merged, error) {
+	if r.to.file != nil {
+		return *r.to.file, nil
 	}
 
 	dir, err := os.MkdirTemp("", "jubatus-version-")
@@ -116,8 +115,8 @@ func (r *run) modelOf(m versioned, to target) (backup.Merged, error) {
 	defer os.RemoveAll(dir) //nolint:errcheck // it only uses space
 
 	path := filepath.Join(dir, "version")
-	if err := m.download(to.version, path); err != nil {
+	if err := r.model.download(r.to.version, path); err != nil {
 		return backup.Merged{}, err
 	}
-	return r.readModel([]string{path}, m.modelType())
+	return r.readModel([]string{path}, r.model.modelType())
 }

@@ -48,18 +48,18 @@ func (g gap) text(t trial) (text string) {
 }
 
 // gap compares the data of a trial's models. Its result is as complete as possible, even with an error.
-func (r *run) gap(t trial) (g gap, err error) {
+func (t trial) gap() (g gap, err error) {
 	if hasMethod(t.Type, "get_all_rows") {
-		g.rows, g.allRows, err = r.lacking(t, "get_all_rows", readList)
+		g.rows, g.allRows, err = t.lacking("get_all_rows", readList)
 	}
 	if hasMethod(t.Type, "get_labels") {
-		g.labels, _, err = r.lacking(t, "get_labels", readKeys)
+		g.labels, _, err = t.lacking("get_labels", readKeys)
 	}
 	if !t.comparable() || err != nil {
 		return g, err
 	}
-	own, ownErr := r.examples(t.Type, t.Challenger)
-	all, allErr := r.examples(t.Type, t.Current)
+	own, ownErr := t.serversOf(t.Type, t.Challenger).examples()
+	all, allErr := t.serversOf(t.Type, t.Current).examples()
 	if own != nil && all != nil {
 		g.examples, g.allExamples = *own, *all
 	}
@@ -77,25 +77,25 @@ const settleLimit = 2 * time.Second
 
 // lacking returns the names that a method lists for the current model but not for the challenger, and the number of all.
 // Those that are added or removed meanwhile do not count.
-func (r *run) lacking(t trial, method string, read func(*mpack.Decoder) []string) (lacking []string, all int, err error) {
-	missing, err := r.names(t.Type, t.Current, method, read)
+func (t trial) lacking(method string, read func(*mpack.Decoder) []string) (lacking []string, all int, err error) {
+	missing, err := t.serversOf(t.Type, t.Current).names(method, read)
 	if err != nil {
 		return nil, 0, err
 	}
 	all = len(missing)
 	for end := time.Now().Add(settleLimit); len(missing) > 0; {
-		_, pending, _ := r.tallies(t.Pair) // without an answer, the next look is the last
-		found, err := r.names(t.Type, t.Challenger, method, read)
+		_, pending, _ := t.tallies() // without an answer, the next look is the last
+		found, err := t.serversOf(t.Type, t.Challenger).names(method, read)
 		if err != nil {
 			return nil, all, err
 		}
 		maps.DeleteFunc(missing, func(name string, _ bool) bool { return found[name] })
-		if pending == 0 || time.Now().After(end) || !wait.Sleep(r.ctx, settleLimit/10) {
+		if pending == 0 || time.Now().After(end) || !wait.Sleep(t.ctx, settleLimit/10) {
 			break
 		}
 	}
 	if len(missing) > 0 {
-		still, err := r.names(t.Type, t.Current, method, read)
+		still, err := t.serversOf(t.Type, t.Current).names(method, read)
 		maps.DeleteFunc(missing, func(name string, _ bool) bool { return err == nil && !still[name] })
 	}
 	return slices.Sorted(maps.Keys(missing)), all, nil
@@ -104,13 +104,21 @@ func (r *run) lacking(t trial, method string, read func(*mpack.Decoder) []string
 // listLimit is how long a server may take to list its rows.
 const listLimit = time.Minute
 
-// names returns the union of what a method lists on the active servers of a cluster.
-func (r *run) names(typ, cluster, method string, read func(*mpack.Decoder) []string) (map[string]bool, error) {
-	servers, err := r.actives(typ, cluster)
+// servers queries the active servers of one model directly, without a gateway.
+type servers struct {
+	*run
+	typ, cluster string
+}
+
+func (r *run) serversOf(typ, cluster string) servers { return servers{r, typ, cluster} }
+
+// names returns the union of the names that a method returns on each server.
+func (s servers) names(method string, read func(*mpack.Decoder) []string) (map[string]bool, error) {
+	addrs, err := s.actives()
 	all := map[string]bool{}
-	for _, addr := range servers {
-		c := r.network.Client(addr, listLimit)
-		result, err := c.CallArgs(r.ctx, method, "") // after a promotion, the name of a cluster can mean the other one
+	for _, addr := range addrs {
+		c := s.network.Client(addr, listLimit)
+		result, err := c.CallArgs(s.ctx, method, "") // after a promotion, the name of a cluster can mean the other one
 		c.Close()
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", addr, err)
@@ -134,30 +142,30 @@ func readKeys(d *mpack.Decoder) (keys []string) {
 }
 
 // actives returns the addresses of a cluster's active servers, of which there must be one.
-func (r *run) actives(typ, cluster string) (addrs []string, err error) {
-	servers, err := coord.FetchNodes(r.ctx, r.c, coord.ActivesPath(typ, cluster))
-	if err == nil && len(servers) == 0 {
+func (s servers) actives() (addrs []string, err error) {
+	nodes, err := coord.FetchNodes(s.ctx, s.c, coord.ActivesPath(s.typ, s.cluster))
+	if err == nil && len(nodes) == 0 {
 		err = errors.New("a model has no active server")
 	}
-	for _, id := range servers {
+	for _, id := range nodes {
 		addrs = append(addrs, id.Addr())
 	}
 	return addrs, err
 }
 
 // examples returns how many a cluster has learned up to its last MIX at least, or nil if its model does not count them.
-func (r *run) examples(typ, cluster string) (*uint64, error) {
-	servers, err := r.actives(typ, cluster)
+func (s servers) examples() (*uint64, error) {
+	addrs, err := s.actives()
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(r.ctx, statusLimit)
+	ctx, cancel := context.WithTimeout(s.ctx, statusLimit)
 	defer cancel()
-	c := r.network.Client(servers[0], statusLimit)
+	c := s.network.Client(addrs[0], statusLimit)
 	defer c.Close()
-	if len(servers) > 1 {
+	if len(addrs) > 1 {
 		_, _ = c.CallArgs(ctx, "do_mix") // without it, the latest examples of other servers are missing
 	}
-	report, err := versions.Call[versions.Report](r.ctx, c, versions.MethodReport, versions.Request{})
+	report, err := versions.Call[versions.Report](s.ctx, c, versions.MethodReport, versions.Request{})
 	return report.Examples, err
 }

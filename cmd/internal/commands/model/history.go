@@ -34,7 +34,7 @@ type versioned interface {
 	// download writes the backup or model file of a version to a path.
 	download(v versions.Version, path string) error
 	// rollBack asks for confirmation, and replaces the model. It returns lines on what has become of the replaced one.
-	rollBack(to target, o *rollbackOptions) (report string, err error)
+	rollBack(*rollback) (report string, err error)
 	// positions returns how far the model has learned its topics. Each server has a time limit for that. After an error,
 	// they may be incomplete.
 	positions(limit time.Duration) (positions.Map, error)
@@ -235,12 +235,20 @@ func (o *rollbackOptions) parse([]string) error {
 	return nil
 }
 
+// rollback returns a model to a version or a file.
+type rollback struct {
+	*run
+	options *rollbackOptions
+	model   versioned
+	to      target
+}
+
 func (r *run) rollback(o *rollbackOptions) error {
 	m, to, err := r.findTarget(o.to)
 	if err != nil {
 		return err
 	}
-	report, err := m.rollBack(to, o)
+	report, err := m.rollBack(&rollback{run: r, options: o, model: m, to: to})
 	if err != nil {
 		return err
 	}

@@ -19,12 +19,12 @@ import (
 // This file finds the data that the removal of a machine would lose.
 
 // losses describes what is lost with a machine that is gone. It returns an error if that is a whole model.
-func (r *run) losses(s site, machine string, d wanted.Departure) (text string, err error) {
-	for _, cluster := range slices.Sorted(maps.Keys(s.record.Models)) {
-		m := s.record.Models[cluster]
-		name := s.record.Name(m.Type, cluster)
+func (r *removal) losses() (text string, err error) {
+	for _, cluster := range slices.Sorted(maps.Keys(r.site.record.Models)) {
+		m := r.site.record.Models[cluster]
+		name := r.site.record.Name(m.Type, cluster)
 		store := manifest.Store{Coordinator: r.c, Type: m.Type, Name: cluster}
-		ids, all, err := r.membersOn(s, machine, d, store)
+		ids, all, err := r.membersOn(store)
 		if err != nil {
 			return "", err
 		}
@@ -37,7 +37,7 @@ func (r *run) losses(s site, machine string, d wanted.Departure) (text string, e
 		onlyCopies := table != nil && table.Divided && !now.Dispensable(ids)
 		switch {
 		case m.Deleted:
-		case m.Source != nil && m.Source.Machine == machine && !m.Source.Export && !m.Source.Replace:
+		case m.Source != nil && m.Source.Machine == r.machine.Name && !m.Source.Export && !m.Source.Replace:
 			return "", fmt.Errorf("the machine has the only copy of %s: start it again, or give the model up with jubatus model delete %[1]s", name)
 		case all:
 			return "", fmt.Errorf("the machine has the only copy of %s: start it again, or first give the model up with jubatus model delete %[1]s. "+
@@ -53,23 +53,23 @@ func (r *run) losses(s site, machine string, d wanted.Departure) (text string, e
 
 // checkUnmanaged is like losses for the models that were not created with "jubatus model". No agent moves their
 // data, so any of them is an error unless the machine is gone.
-func (r *run) checkUnmanaged(s site, machine string, d wanted.Departure) (text string, err error) {
+func (r *removal) checkUnmanaged() (text string, err error) {
 	configs, err := wanted.Configured(r.ctx, r.c)
 	if err != nil {
 		return "", err
 	}
 	for _, c := range configs {
-		if s.record.Has(c.Type, c.Name) {
+		if r.site.record.Has(c.Type, c.Name) {
 			continue
 		}
-		ids, all, err := r.membersOn(s, machine, d, manifest.Store{Coordinator: r.c, Type: c.Type, Name: c.Name})
+		ids, all, err := r.membersOn(manifest.Store{Coordinator: r.c, Type: c.Type, Name: c.Name})
 		name := shell.Quote(c.Type + "/" + c.Name)
 		forget := "jubatus cluster forget " + name + " " + shell.Join(ids...)
 		switch {
 		case err != nil:
 			return "", err
 		case len(ids) == 0:
-		case !d.Gone:
+		case !r.departure.Gone:
 			return "", fmt.Errorf("the machine's disk has data of %s, which was not created with jubatus model, and cannot move by itself: "+
 				"run its servers there and elsewhere, and then stop those there with SIGTERM. To give the data up: %s", name, forget)
 		case all:
@@ -83,7 +83,7 @@ func (r *run) checkUnmanaged(s site, machine string, d wanted.Departure) (text s
 }
 
 // membersOn returns the ids of a model's servers whose state directories are on a machine, and whether it has no others.
-func (r *run) membersOn(s site, machine string, d wanted.Departure, store manifest.Store) (ids []string, all bool, err error) {
+func (r *removal) membersOn(store manifest.Store) (ids []string, all bool, err error) {
 	registered, err := store.Registered(r.ctx)
 	if err != nil {
 		return nil, false, err
@@ -92,10 +92,12 @@ func (r *run) membersOn(s site, machine string, d wanted.Departure, store manife
 	if err != nil {
 		return nil, false, err
 	}
+
 	// The sessions of its servers can outlast that of the machine.
-	replaced := slices.ContainsFunc(s.connected, func(c wanted.Machine) bool { return c.Name != machine && host(c.Agent) == d.Host })
-	registered = slices.DeleteFunc(registered, func(s manifest.Server) bool { return !replaced && s.Identity.Host == d.Host })
-	ids, all = d.Members(now.Manifest, registered)
+	name, address := r.machine.Name, r.departure.Host
+	replaced := slices.ContainsFunc(r.site.connected, func(c wanted.Machine) bool { return c.Name != name && host(c.Agent) == address })
+	registered = slices.DeleteFunc(registered, func(s manifest.Server) bool { return !replaced && s.Identity.Host == address })
+	ids, all = r.departure.Members(now.Manifest, registered)
 	return ids, all, nil
 }
 
@@ -103,21 +105,22 @@ func (r *run) membersOn(s site, machine string, d wanted.Departure, store manife
 const reportDelay = 3 * time.Second
 
 // checkFaulty returns an error if a machine is degraded and may have the only copy of some data, which could not move.
-func (r *run) checkFaulty(s site, m machine) error {
+func (r *removal) checkFaulty() error {
 	for end := time.Now().Add(reportDelay); ; time.Sleep(reportDelay / 10) {
-		names, err := r.immovable(r.ctx, s.record, m.Name)
+		names, err := r.immovable(r.ctx, r.site.record)
 		if err != nil || len(names) == 0 {
 			return err
 		}
 		if time.Now().After(end) {
-			return errors.New("nothing was changed, because " + repairOrGiveUp(m.Name, names))
+			return errors.New("nothing was changed, because " + repairOrGiveUp(r.machine.Name, names))
 		}
 	}
 }
 
 // nextStep says what to do about a removal that has begun, and meets an obstacle.
-func (r *run) nextStep(ctx context.Context, record wanted.Record, machine string) string {
-	names, _ := r.immovable(ctx, record, machine) // the caller reports a service that does not answer
+func (r *removal) nextStep(ctx context.Context, record wanted.Record) string {
+	machine := r.machine.Name
+	names, _ := r.immovable(ctx, record) // the caller reports a service that does not answer
 	switch {
 	case record.Leaving[machine].Gone:
 		return "if that lasts, remove the cause"
@@ -133,7 +136,7 @@ func repairOrGiveUp(machine string, models []string) string {
 }
 
 // immovable returns the names of the models that may have data only on a machine, if that is degraded.
-func (r *run) immovable(ctx context.Context, record wanted.Record, name string) (names []string, err error) {
+func (r *removal) immovable(ctx context.Context, record wanted.Record) (names []string, err error) {
 	machines, err := wanted.Machines(ctx, r.c)
 	if err != nil {
 		return nil, err
@@ -143,7 +146,7 @@ func (r *run) immovable(ctx context.Context, record wanted.Record, name string) 
 		return nil, err
 	}
 	machines = wanted.ByHealth(machines, reports)
-	i := slices.IndexFunc(machines, func(m wanted.Machine) bool { return m.Name == name && m.Degraded })
+	i := slices.IndexFunc(machines, func(m wanted.Machine) bool { return m.Name == r.machine.Name && m.Degraded })
 	if i < 0 {
 		return nil, nil
 	}

@@ -43,7 +43,7 @@ type site struct {
 	survey    *ensemble.Survey
 }
 
-func (r *run) site(ctx context.Context) (s site, err error) {
+func (r *run) readSite(ctx context.Context) (s site, err error) {
 	if s.record, err = wanted.Read(ctx, r.c); err != nil {
 		return s, err
 	}
@@ -162,7 +162,7 @@ func host(addr string) string {
 }
 
 func (r *run) listMachines(o *listOptions) error {
-	s, err := r.site(r.ctx)
+	s, err := r.readSite(r.ctx)
 	if err != nil {
 		return err
 	}

@@ -44,7 +44,8 @@ func (s site) checkDistinct(m machine) error {
 
 // checkUnregistered returns an error if a server is still registered for an absent machine with running
 // neighbors. A removal would take it for one of theirs.
-func (r *run) checkUnregistered(s site, m machine) error {
+func (r *removal) checkUnregistered() error {
+	s, m := r.site, r.machine
 	running := slices.DeleteFunc(neighbors(s.machines(), m), func(other machine) bool { return other.agent == "" })
 	if len(running) == 0 {
 		return nil

@@ -33,21 +33,21 @@ func (o *keepOptions) apply(before versions.Policy) (versions.Policy, error) {
 func (o *keepOptions) given() bool { return o.every.Given || o.duration.Given }
 
 // setPolicy applies the keepOptions of an update, if there are any, to the model in the first argument.
-func (r *run) setPolicy(o *updateOptions) error {
-	if !o.keep.given() {
+func (u *update) setPolicy() error {
+	if !u.options.keep.given() {
 		return nil
 	}
-	m, err := r.findCurrent(r.args[0])
+	m, err := u.findCurrent(u.args[0])
 	if err != nil {
 		return err
 	}
-	policy, err := o.keep.apply(m.Versions.Policy)
+	policy, err := u.options.keep.apply(m.Versions.Policy)
 	if err != nil {
 		return err
 	}
-	err = r.confirmPolicy(m.Versions.Policy, policy, o.dryRun)
-	if id := versions.NewID(r.args[0]); err == nil && !o.dryRun {
-		err = r.change(m, func(_ wanted.Record, now *wanted.Model) error {
+	err = u.confirmPolicy(m.Versions.Policy, policy)
+	if id := versions.NewID(u.args[0]); err == nil && !u.options.dryRun {
+		err = u.change(m, func(_ wanted.Record, now *wanted.Model) error {
 			if now.Versions.ID != "" || policy.Keeps() {
 				now.Versions.ID, now.Versions.Policy = cmp.Or(now.Versions.ID, id), policy
 			}
@@ -55,34 +55,34 @@ func (r *run) setPolicy(o *updateOptions) error {
 		})
 	}
 	if err == nil {
-		r.printf("%s keeps %s\n", r.args[0], policy)
+		u.printf("%s keeps %s\n", u.args[0], policy)
 	}
 	return err
 }
 
 // confirmPolicy warns, and asks on a terminal, before another policy deletes versions.
-func (r *run) confirmPolicy(before, after versions.Policy, dryRun bool) error {
+func (u *update) confirmPolicy(before, after versions.Policy) error {
 	if after.For >= before.For && after.Every <= before.Every {
 		return nil
 	}
 
 	const question = "Change the policy?"
-	found, err := r.agents().Find(r.ctx, r.args[0])
+	found, err := u.agents().Find(u.ctx, u.args[0])
 	if err != nil {
-		return r.confirmOnTerminal("this may delete versions, which cannot be listed: "+err.Error(), question)
+		return u.confirmOnTerminal("this may delete versions, which cannot be listed: "+err.Error(), question)
 	}
 
 	all, now := found.Entries(), time.Now()
 	deleted := len(before.Retain(all, now)) - len(after.Retain(all, now))
-	loss := fmt.Sprintf("deletes %d of the %d versions of %s", deleted, len(all), r.args[0])
+	loss := fmt.Sprintf("deletes %d of the %d versions of %s", deleted, len(all), u.args[0])
 	switch {
 	case deleted <= 0:
 		return nil
-	case dryRun || r.yes:
-		r.printf("This %s.\n", loss)
+	case u.options.dryRun || u.yes:
+		u.printf("This %s.\n", loss)
 		return nil
 	}
-	return r.confirmOnTerminal("this "+loss, question)
+	return u.confirmOnTerminal("this "+loss, question)
 }
 
 // keepBefore keeps a version of the current model, if it has any, before a command replaces it.

@@ -39,16 +39,16 @@ func (r *run) promote(o *promoteOptions) error {
 	if err != nil {
 		return err
 	}
-	if err := r.checkChallenger(t); err != nil {
+	if err := t.checkChallenger(); err != nil {
 		return err
 	}
 
 	// The epochs are read first, so that the promotion fails if a model is replaced after the user has reviewed it.
-	epochs, err := r.epochs(t)
+	epochs, err := t.epochs()
 	if err != nil {
 		return err
 	}
-	if err := r.reviewChallenger(t, epochs, o.force); err != nil {
+	if err := t.reviewChallenger(epochs, o.force); err != nil {
 		return err
 	}
 	if err := r.confirm("Let the challenger answer the calls for " + name + "?"); err != nil {
@@ -59,7 +59,7 @@ func (r *run) promote(o *promoteOptions) error {
 	if failed != nil { // the earlier model stays, so nothing is lost
 		r.warn(failed.Error())
 	}
-	if err := r.checkChallenger(t); err != nil { // the user may have taken long to answer
+	if err := t.checkChallenger(); err != nil { // the user may have taken long to answer
 		return err
 	}
 
@@ -71,13 +71,13 @@ func (r *run) promote(o *promoteOptions) error {
 		Answered: true,
 		Version:  kept.Number,
 	}
-	if err := r.recordPromotion(t, next); err != nil {
+	if err := t.recordPromotion(next); err != nil {
 		return err
 	}
 
 	// Until the gateways have switched, a save can still reach the earlier model.
 	err = r.awaitProxies()
-	r.passOnSaves(t)
+	t.passOnSaves()
 	if err != nil {
 		return err
 	}
@@ -87,18 +87,18 @@ func (r *run) promote(o *promoteOptions) error {
 }
 
 // passOnSaves tells the promoted model which files belong to the latest saves of its name.
-func (r *run) passOnSaves(t trial) {
-	promoted := saverecord.Store{Coordinator: r.c, Type: t.Type, Name: t.Challenger}
-	earlier := saverecord.Store{Coordinator: r.c, Type: t.Type, Name: t.Current}
-	if err := promoted.Inherit(r.ctx, earlier); err != nil {
-		r.warn(fmt.Sprintf("load may take outdated files of %s until you save it again: %v", t.Name, err))
+func (t trial) passOnSaves() {
+	promoted := saverecord.Store{Coordinator: t.c, Type: t.Type, Name: t.Challenger}
+	earlier := saverecord.Store{Coordinator: t.c, Type: t.Type, Name: t.Current}
+	if err := promoted.Inherit(t.ctx, earlier); err != nil {
+		t.warn(fmt.Sprintf("load may take outdated files of %s until you save it again: %v", t.Name, err))
 	}
 }
 
 // epochs returns the present epochs of both models, indexed by wanted.Side.
-func (r *run) epochs(t trial) (epochs [2]manifest.Epoch, err error) {
+func (t trial) epochs() (epochs [2]manifest.Epoch, err error) {
 	for side, cluster := range wanted.Clusters(t.Name) {
-		now, err := manifest.Store{Coordinator: r.c, Type: t.Type, Name: cluster}.Read(r.ctx)
+		now, err := manifest.Store{Coordinator: t.c, Type: t.Type, Name: cluster}.Read(t.ctx)
 		if err != nil {
 			return epochs, err
 		}
@@ -136,23 +136,23 @@ func (t trial) diverged(epochs [2]manifest.Epoch) bool {
 
 // reviewChallenger prints the verdict and what the challenger lacks. It returns an error if a promotion would undo
 // a replacement, unless force is set.
-func (r *run) reviewChallenger(t trial, epochs [2]manifest.Epoch, force bool) error {
-	c, err := r.comparison(t)
+func (t trial) reviewChallenger(epochs [2]manifest.Epoch, force bool) error {
+	c, err := t.comparison()
 	if err != nil {
 		return err
 	}
 	if t.comparable() {
-		r.printf("%s", c.verdict())
+		t.printf("%s", c.verdict())
 	}
-	r.printf("%s", c.failures())
+	t.printf("%s", c.failures())
 
-	gap, err := r.gap(t)
+	gap, err := t.gap()
 	if err != nil { // the current model may be why the user promotes the other one
-		r.warn("it is not known what the challenger lacks: " + err.Error())
+		t.warn("it is not known what the challenger lacks: " + err.Error())
 	}
-	r.printf("%s", gap.text(t))
+	t.printf("%s", gap.text(t))
 	if len(gap.rows) > 0 {
-		r.warn(fmt.Sprintf("a promotion loses %d of the %d rows of %s", len(gap.rows), gap.allRows, t.Name))
+		t.warn(fmt.Sprintf("a promotion loses %d of the %d rows of %s", len(gap.rows), gap.allRows, t.Name))
 	}
 
 	if !t.diverged(epochs) {
@@ -160,17 +160,17 @@ func (r *run) reviewChallenger(t trial, epochs [2]manifest.Epoch, force bool) er
 	}
 	harm := fmt.Sprintf("%s was rolled back, loaded or emptied during the trial and its challenger was not, so a promotion undoes that", t.Name)
 	if force {
-		r.warn(harm)
+		t.warn(harm)
 		return nil
 	}
 	return fmt.Errorf("nothing was changed, because %s. Stop the trial, and begin another one --from a file with the data. Or use --force", harm)
 }
 
 // recordPromotion exchanges the roles, unless a model has changed since the user has seen it.
-func (r *run) recordPromotion(t trial, next wanted.Trial) error {
+func (t trial) recordPromotion(next wanted.Trial) error {
 	// Change calls the function again after a conflict, in which the earlier write may have succeeded.
 	sent := false
-	return wanted.Change(r.ctx, r.c, func(record *wanted.Record) error {
+	return wanted.Change(t.ctx, t.c, func(record *wanted.Record) error {
 		current, challenger := record.Models[t.Current], record.Models[t.Challenger]
 		sameModels := current.ID == t.current.ID && challenger.ID == t.challenger.ID
 		if !sameModels || current.Deleted || challenger.Deleted {
@@ -188,7 +188,7 @@ func (r *run) recordPromotion(t trial, next wanted.Trial) error {
 		}
 
 		// A replacement that has already ended shows only in the manifests.
-		epochs, err := r.epochs(t)
+		epochs, err := t.epochs()
 		if err != nil {
 			return err
 		}
@@ -204,8 +204,8 @@ func (r *run) recordPromotion(t trial, next wanted.Trial) error {
 }
 
 // checkChallenger returns an error unless a challenger can answer calls.
-func (r *run) checkChallenger(t trial) error {
-	all, err := diagnosis.Observe(r.ctx, r.c, r.network, t.Name)
+func (t trial) checkChallenger() error {
+	all, err := diagnosis.Observe(t.ctx, t.c, t.network, t.Name)
 	for _, o := range all {
 		if o.Model.ID != t.challenger.ID {
 			continue

@@ -45,9 +45,17 @@ func (o *removeOptions) flags() []cli.Flag {
 	}
 }
 
+// removal removes one machine from the cluster.
+type removal struct {
+	*run
+	site      site // as it was when the machine was found
+	machine   machine
+	departure wanted.Departure
+}
+
 func (r *run) removeMachine(o *removeOptions) error {
-	gone := o.gone
-	s, m, err := r.findMachine(gone)
+	rm := &removal{run: r, departure: wanted.Departure{Gone: o.gone}}
+	err := rm.findMachine()
 	if errors.Is(err, errRemoved) && !o.cancel {
 		r.printf("%v\n", err)
 		return nil
@@ -56,22 +64,28 @@ func (r *run) removeMachine(o *removeOptions) error {
 		return err
 	}
 	if o.cancel {
-		return r.keepMachine(m)
+		return rm.keepMachine()
 	}
-	d := wanted.Departure{Host: m.Address, Slot: m.slot, Gone: gone}
-	if before, leaves := s.record.Leaving[m.Name]; !leaves || gone && !before.Gone {
-		question, err := r.checkRemoval(s, m, d)
+	return rm.remove()
+}
+
+// remove records the departure, unless an earlier command has done so, and waits until the machine has left.
+func (r *removal) remove() error {
+	m, gone := r.machine, r.departure.Gone
+	r.departure.Host, r.departure.Slot = m.Address, m.slot
+	if before, leaves := r.site.record.Leaving[m.Name]; !leaves || gone && !before.Gone {
+		question, err := r.checkRemoval()
 		if err == nil {
 			err = r.confirm(question)
 		}
 		if err == nil {
-			err = r.recordRemoval(m.Name, d)
+			err = r.recordRemoval()
 		}
 		if err != nil {
 			return err
 		}
 	}
-	if err := r.awaitRemoval(m); err != nil {
+	if err := r.awaitRemoval(); err != nil {
 		return err
 	}
 	r.printf("removed the machine %s at %s\n", m.Name, m.Address)
@@ -81,13 +95,15 @@ func (r *run) removeMachine(o *removeOptions) error {
 	return nil
 }
 
-// findMachine returns the machine in the first argument. If that is gone, it waits until its sessions have ended.
-func (r *run) findMachine(gone bool) (s site, m machine, err error) {
+// findMachine looks up the machine in the first argument. With --gone, it waits until the machine's sessions have ended.
+func (r *removal) findMachine() error {
+	gone := r.departure.Gone
 	for end := time.Now().Add(sessionLimit); ; time.Sleep(time.Second) {
-		if s, err = r.site(r.ctx); err != nil {
-			return s, m, err
+		s, err := r.readSite(r.ctx)
+		if err != nil {
+			return err
 		}
-		arg := cmp.Or(m.Name, s.expand(r.args[0])) // its ports are unknown once its session has ended
+		arg := cmp.Or(r.machine.Name, s.expand(r.args[0])) // its ports are unknown once its session has ended
 		all := slices.DeleteFunc(s.machines(), func(m machine) bool {
 			return arg == "" || !slices.Contains([]string{m.Name, m.Address, m.agent, m.slot}, arg)
 		})
@@ -95,35 +111,36 @@ func (r *run) findMachine(gone bool) (s site, m machine, err error) {
 			all = slices.DeleteFunc(all, func(m machine) bool { return gone == (m.agent != "") })
 			all = preferRecent(all)
 			if len(all) != 1 || !gone && s.unclaimed(arg) > 0 {
-				return s, m, fmt.Errorf("several machines have the address %s: use the name that jubatus machine list shows", arg)
+				return fmt.Errorf("several machines have the address %s: use the name that jubatus machine list shows", arg)
 			}
 		}
 		if len(all) == 0 && s.certificate(arg, true) != nil {
-			return s, m, fmt.Errorf("the machine %s %w", arg, errRemoved)
+			return fmt.Errorf("the machine %s %w", arg, errRemoved)
 		}
 		if slot := s.slotAt(arg); len(all) == 0 && slot != "" {
-			return s, m, fmt.Errorf("no machine has the address %s now, but a member of the coordination service is left there: "+
+			return fmt.Errorf("no machine has the address %s now, but a member of the coordination service is left there: "+
 				"jubatus cluster remove %s", arg, shell.Quote(slot))
 		}
 		if len(all) == 0 {
-			return s, m, fmt.Errorf("there is no machine %q; jubatus machine list shows their names and addresses", arg)
+			return fmt.Errorf("there is no machine %q; jubatus machine list shows their names and addresses", arg)
 		}
-		m = all[0]
+		m := all[0]
+		r.site, r.machine = s, m
 
 		// With --gone, the rest of the loop waits for the machine's sessions to end. A faulty machine may keep them, and
 		// one whose certificate is revoked cannot return, so neither is a reason to refuse.
 		revokedLongEnough := m.revoked && time.Now().After(end)
 		if !gone || m.faulty || revokedLongEnough {
-			return s, m, nil
+			return nil
 		}
 		if m.agent == "" {
-			if err := r.checkUnregistered(s, m); err == nil || time.Now().After(end) {
-				return s, m, err
+			if err := r.checkUnregistered(); err == nil || time.Now().After(end) {
+				return err
 			}
 			continue
 		}
 		if _, err := r.children(m); err == nil && !m.revoked || time.Now().After(end) {
-			return s, m, fmt.Errorf("the machine %s is running: remove it without --gone, which moves its data first. "+
+			return fmt.Errorf("the machine %s is running: remove it without --gone, which moves its data first. "+
 				"If that fails, stop the machine, and use --gone again", m.Name)
 		}
 	}
@@ -156,36 +173,37 @@ func (s site) expand(text string) string {
 	return matches[0]
 }
 
-func (r *run) children(m machine) ([]visor.Child, error) {
+func (r *removal) children(m machine) ([]visor.Child, error) {
 	ctx, cancel := context.WithTimeout(r.ctx, 2*time.Second)
 	defer cancel()
 	return r.network.Children(ctx, m.agent)
 }
 
 // checkRemoval returns the question for the user, or an error if a machine cannot be removed safely.
-func (r *run) checkRemoval(s site, m machine, d wanted.Departure) (question string, err error) {
-	if !d.Gone && (m.agent == "" || m.revoked) {
+func (r *removal) checkRemoval() (question string, err error) {
+	m := r.machine
+	if !r.departure.Gone && (m.agent == "" || m.revoked) {
 		return "", fmt.Errorf("the machine %s is not connected, so its data cannot move: start jubatus up there. "+
 			"If it will never return: jubatus machine remove --gone %s", m.Name, shell.Quote(m.Name))
 	}
-	if err := checkStaying(s.record, s.connected, m.Name); err != nil {
+	if err := checkStaying(r.site.record, r.site.connected, m.Name); err != nil {
 		return "", err
 	}
-	if err := fleet.KeepsMajority(s.survey, m.slot); err != nil {
+	if err := fleet.KeepsMajority(r.site.survey, m.slot); err != nil {
 		return "", err
 	}
-	if d.Gone {
-		if err := s.checkDistinct(m); err != nil {
+	if r.departure.Gone {
+		if err := r.site.checkDistinct(m); err != nil {
 			return "", err
 		}
-		losses, err := r.losses(s, m.Name, d)
+		losses, err := r.losses()
 		if err != nil {
 			return "", err
 		}
-		more, err := r.checkUnmanaged(s, m.Name, d)
+		more, err := r.checkUnmanaged()
 		return fmt.Sprintf("%sGive up the machine %s at %s for good?", losses+more, m.Name, m.Address), err
 	}
-	if err := r.checkFaulty(s, m); err != nil {
+	if err := r.checkFaulty(); err != nil {
 		return "", err
 	}
 	children, err := r.children(m)
@@ -193,15 +211,15 @@ func (r *run) checkRemoval(s site, m machine, d wanted.Departure) (question stri
 		return "", fmt.Errorf("the machine %s does not answer: %w. If it will never return, stop it, and use --gone", m.Name, err)
 	}
 	for _, c := range children {
-		if !s.record.Has(c.Type, c.Name) {
+		if !r.site.record.Has(c.Type, c.Name) {
 			return "", fmt.Errorf("the machine runs a server of %s/%s, which was not created with jubatus model, and cannot move by itself: "+
 				"export it, and create a model --from the file. Or start others with jubactl, and stop this one with SIGTERM", c.Type, c.Name)
 		}
 	}
-	if _, err := r.checkUnmanaged(s, m.Name, d); err != nil {
+	if _, err := r.checkUnmanaged(); err != nil {
 		return "", err
 	}
-	if len(s.record.Staying(s.connected)) <= 3 {
+	if len(r.site.record.Staying(r.site.connected)) <= 3 {
 		question = "Fewer than three machines remain, so the cluster does not survive every failure of one. To avoid that, add a machine first.\n"
 	}
 	return fmt.Sprintf("%sMove %s off the machine %s at %s, and remove it?", question, backup.Count(m.Servers), m.Name, m.Address), nil
@@ -224,7 +242,8 @@ func checkStaying(record wanted.Record, connected []wanted.Machine, name string)
 }
 
 // recordRemoval records a departure, unless too few machines would stay by now.
-func (r *run) recordRemoval(name string, d wanted.Departure) error {
+func (r *removal) recordRemoval() error {
+	name, d := r.machine.Name, r.departure
 	return wanted.Change(r.ctx, r.c, func(record *wanted.Record) error {
 		connected, err := wanted.Machines(r.ctx, r.c)
 		if err == nil {
@@ -237,22 +256,22 @@ func (r *run) recordRemoval(name string, d wanted.Departure) error {
 	})
 }
 
-func (r *run) keepMachine(m machine) error {
+func (r *removal) keepMachine() error {
 	err := wanted.Change(r.ctx, r.c, func(record *wanted.Record) error {
-		if d := record.Leaving[m.Name]; d.Drained || d.Gone {
+		if d := record.Leaving[r.machine.Name]; d.Drained || d.Gone {
 			return errors.New("it is too late: when the removal is complete, let the machine join again")
 		}
-		delete(record.Leaving, m.Name)
+		delete(record.Leaving, r.machine.Name)
 		return nil
 	})
 	if err == nil {
-		r.printf("the machine %s stays\n", m.Name)
+		r.printf("the machine %s stays\n", r.machine.Name)
 	}
 	return err
 }
 
 // obstacles describes those of some models that cannot move, because a server does not start or reports a fault, or a file fails.
-func (r *run) obstacles(ctx context.Context, names []string) (text string) {
+func (r *removal) obstacles(ctx context.Context, names []string) (text string) {
 	all, _ := diagnosis.Observe(ctx, r.c, r.network, "") // the caller reports a service that does not answer
 	for _, o := range all {
 		if !slices.Contains(names, o.Cluster.Name) {
@@ -268,11 +287,11 @@ func (r *run) obstacles(ctx context.Context, names []string) (text string) {
 }
 
 // awaitRemoval waits until a machine is no longer in the record, and its certificate is revoked.
-func (r *run) awaitRemoval(m machine) error {
+func (r *removal) awaitRemoval() error {
 	ctx, cancel := r.waiting()
 	defer cancel()
-	self, drained, obstacles := r.network.Certs != nil && m.Name == r.network.Self(), false, ""
-	return r.waiter().Until(ctx, "the machine "+m.Name+" is not removed yet", func(thorough bool) (string, error) {
+	self, drained, obstacles := r.network.Certs != nil && r.machine.Name == r.network.Self(), false, ""
+	return r.waiter().Until(ctx, "the machine "+r.machine.Name+" is not removed yet", func(thorough bool) (string, error) {
 		// If this is the machine that is removed, a read after its revocation is retried until its deadline.
 		reading, cancel := context.WithTimeout(ctx, 2*time.Second)
 		defer cancel()
@@ -280,16 +299,16 @@ func (r *run) awaitRemoval(m machine) error {
 		record, err := wanted.Read(reading, r.c)
 		switch {
 		case err == nil:
-		case !self || !r.network.Certs.Revoked(m.Name) && !cert.IsRejection(err):
+		case !self || !r.network.Certs.Revoked(r.machine.Name) && !cert.IsRejection(err):
 			return err.Error(), nil
 		case drained: // the agents have taken the last steps between two looks
 			return "", nil
 		default:
 			return "", errors.New("this machine has lost its access. On another one, jubatus machine list shows whether its removal is complete")
 		}
-		d, leaves := record.Leaving[m.Name]
+		d, leaves := record.Leaving[r.machine.Name]
 		drained = drained || d.Drained
-		if self && d.Released && enroll.Revoke(ctx, r.c, m.Name) == nil { // then this process cannot read the record
+		if self && d.Released && enroll.Revoke(ctx, r.c, r.machine.Name) == nil { // then this process cannot read the record
 			return "", nil
 		}
 		if leaves {
@@ -297,16 +316,16 @@ func (r *run) awaitRemoval(m machine) error {
 			if err != nil {
 				return err.Error(), nil
 			}
-			what, _ := diagnosis.Departure(record, m.Name, connected)
+			what, _ := diagnosis.Departure(record, r.machine.Name, connected)
 			if thorough {
-				obstacles = r.obstacles(ctx, record.Uses(m.Name))
+				obstacles = r.obstacles(ctx, record.Uses(r.machine.Name))
 				if obstacles != "" {
-					obstacles += "; " + r.nextStep(ctx, record, m.Name)
+					obstacles += "; " + r.nextStep(ctx, record)
 				}
 			}
 			return what + obstacles, nil
 		}
-		present, err := issued.HasMachine(ctx, r.c, m.Name)
+		present, err := issued.HasMachine(ctx, r.c, r.machine.Name)
 		if err != nil {
 			return err.Error(), nil
 		}

@@ -54,7 +54,7 @@ func TestExpiredMachineIsListedAndRevoked(t *testing.T) {
 	}
 	r := &run{c: c, survey: func(context.Context) *ensemble.Survey { return &ensemble.Survey{Ensemble: &ensemble.Ensemble{}} }}
 	list := func() []machine {
-		s, err := r.site(ctx)
+		s, err := r.readSite(ctx)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -127,7 +127,7 @@ func TestMachineRemovesItself(t *testing.T) {
 				ctx: t.Context(), cli: cli.NewContext(&cli.App{}, flag.NewFlagSet("", flag.PanicOnError), nil),
 				c: &refusing{Coordinator: c, refusal: errors.New(tt.refusal)}, network: fleet.Network{Certs: certs},
 			}
-			if err := r.awaitRemoval(machine{Name: "m2"}); !strings.HasPrefix(fmt.Sprint(err), tt.want) {
+			if err := (&removal{run: r, machine: machine{Name: "m2"}}).awaitRemoval(); !strings.HasPrefix(fmt.Sprint(err), tt.want) {
 				t.Errorf("%s: %v", tt.name, err)
 			}
 		})
@@ -167,12 +167,16 @@ func TestLossesOfRegisteredServers(t *testing.T) {
 		s := newSchedule(t, 0)
 		record, err := wanted.Read(s.ctx, s.admin)
 		s.check(err)
-		r, d := &run{ctx: s.ctx, c: s.admin}, wanted.Departure{Host: "127.0.0.2", Gone: true}
-		if text, err := r.losses(site{record: record}, "m2", d); err != nil || !strings.Contains(text, "main loses the data") {
+		r := &removal{
+			run: &run{ctx: s.ctx, c: s.admin}, site: site{record: record},
+			machine: machine{Name: "m2"}, departure: wanted.Departure{Host: "127.0.0.2", Gone: true},
+		}
+		if text, err := r.losses(); err != nil || !strings.Contains(text, "main loses the data") {
 			t.Errorf("got %q, %v", text, err)
 		}
 		successor := []wanted.Machine{{Name: "m9", Agent: "127.0.0.2:9198"}}
-		if text, err := r.losses(site{record: record, connected: successor}, "m2", d); err != nil || text != "" {
+		r.site.connected = successor
+		if text, err := r.losses(); err != nil || text != "" {
 			t.Errorf("with another machine at the address, got %q, %v", text, err)
 		}
 	})

@@ -50,7 +50,7 @@ func (c current) modelType() string { return c.model.Type }
 // positions asks all servers, because the others know the latest records only after a MIX.
 func (c current) positions(limit time.Duration) (positions.Map, error) {
 	all := positions.Map{}
-	servers, err := c.actives(c.model.Type, c.model.cluster)
+	servers, err := c.serversOf(c.model.Type, c.model.cluster).actives()
 	for _, addr := range servers {
 		own, failed := c.readPositions(c.network.Client(addr, listLimit), limit)
 		if failed != nil {
@@ -77,9 +77,9 @@ func (c current) stage(client replace.Client, to target) (*wanted.Source, error)
 	}, nil
 }
 
-func (c current) rollBack(to target, o *rollbackOptions) (report string, err error) {
+func (c current) rollBack(r *rollback) (report string, err error) {
 	client := replace.Client{Waiter: c.waiter()}
-	present, err := client.Prepare(c.ctx, c.args[0], to.config, o.restoreConfig)
+	present, err := client.Prepare(c.ctx, c.args[0], r.to.config, r.options.restoreConfig)
 	if err == nil && present.Model.ID != c.model.ID {
 		err = replace.ErrOvertaken
 	}
@@ -89,19 +89,19 @@ func (c current) rollBack(to target, o *rollbackOptions) (report string, err err
 
 	consequence := ""
 	switch {
-	case present.Reconfigures() && o.keepConfig:
+	case present.Reconfigures() && r.options.keepConfig:
 		return "", fmt.Errorf("nothing was changed, because %s does not fit the present configuration, which differs in %s. "+
-			"Without --keep-config, %s also returns to the earlier configuration", to.what, changedKeys(present), c.args[0])
+			"Without --keep-config, %s also returns to the earlier configuration", r.to.what, changedKeys(present), c.args[0])
 	case present.Reconfigures():
 		c.warn(reconfiguration(present))
 	case present.Broken:
 		consequence = "Its servers cannot use the present model, so they start again.\n"
 	}
-	if to, err = c.confirmRollback(c, to, o, consequence); err != nil {
+	if err := r.confirmTarget(consequence); err != nil {
 		return "", err
 	}
 
-	source, err := c.stage(client, to)
+	source, err := c.stage(client, r.to)
 	if err != nil {
 		return "", err
 	}

@@ -102,21 +102,21 @@ func (s standalone) positions(limit time.Duration) (positions.Map, error) {
 	return s.readPositions(s.server(), limit)
 }
 
-func (s standalone) rollBack(to target, o *rollbackOptions) (report string, err error) {
-	if o.restoreConfig {
+func (s standalone) rollBack(r *rollback) (report string, err error) {
+	if r.options.restoreConfig {
 		return "", errors.New("nothing was changed, because --restore-config is for the models of a cluster. " +
 			"A standalone server gets its configuration when it starts")
 	}
-	if to, err = s.confirmRollback(s, to, o, ""); err != nil {
+	if err := r.confirmTarget(""); err != nil {
 		return "", err
 	}
 
-	request := versions.Request{Number: to.version.Number}
-	if to.file != nil {
+	request := versions.Request{Number: r.to.version.Number}
+	if r.to.file != nil {
 		c := s.server()
 		defer c.Close()
-		request.Examples = to.file.Examples
-		if request.ID, err = versions.Upload(s.ctx, c, to.file.Content); err != nil {
+		request.Examples = r.to.file.Examples
+		if request.ID, err = versions.Upload(s.ctx, c, r.to.file.Content); err != nil {
 			return "", err
 		}
 	}

@@ -19,22 +19,28 @@ import (
 
 // This file ends a trial.
 
+// retirement rescues what only a challenger has, before the challenger is deleted.
+type retirement struct {
+	*run
+	challenger recorded
+}
+
 // stopTrial deletes the challenger. If that has answered clients and no version has it, a file keeps it.
 func (r *run) stopTrial() error {
-	name := r.args[0]
-	m, err := r.find(name + activity.ChallengerSuffix)
+	m, err := r.find(r.args[0] + activity.ChallengerSuffix)
 	if err != nil {
 		return err
 	}
 
+	retiring := retirement{r, m}
 	hasServed := m.Trial.Answered && !m.Trial.Empty
-	if hasServed && !r.hasVersion(name, m.Trial.Version) {
-		if err := r.keepOnlyCopy(m.Type, name); err != nil {
+	if hasServed && !retiring.hasVersion() {
+		if err := retiring.keepOnlyCopy(); err != nil {
 			return err
 		}
 	}
 
-	if err := r.handOver(m); err != nil {
+	if err := retiring.handOver(); err != nil {
 		return err
 	}
 	return r.deleteModel(m)
@@ -42,7 +48,8 @@ func (r *run) stopTrial() error {
 
 // keepOnlyCopy writes the challenger of a name to a file before it is deleted. If that fails, only a user on a terminal can
 // prevent the deletion: a script must be able to end a trial whose challenger is broken.
-func (r *run) keepOnlyCopy(typ, name string) error {
+func (r retirement) keepOnlyCopy() error {
+	name := r.args[0]
 	loss := fmt.Sprintf("the challenger has answered for %s, and no version has it", name)
 	if err := r.confirmOnTerminal(loss, "Write it to a file, and delete it?"); err != nil {
 		return err
@@ -51,7 +58,7 @@ func (r *run) keepOnlyCopy(typ, name string) error {
 	// A scheduled job often cannot write to its working directory.
 	var failed error
 	for _, dir := range []string{".", os.TempDir()} {
-		path, err := r.exportChallenger(typ, name, dir)
+		path, err := r.exportChallenger(dir)
 		if err == nil {
 			r.printf("The earlier model of %s is kept in %s\n", name, path)
 			return nil
@@ -66,18 +73,18 @@ func (r *run) keepOnlyCopy(typ, name string) error {
 }
 
 // exportChallenger writes the challenger of a name to a new file in a directory, and returns its absolute path.
-func (r *run) exportChallenger(typ, name, dir string) (path string, err error) {
+func (r retirement) exportChallenger(dir string) (path string, err error) {
 	dir, err = filepath.Abs(dir)
 	if err != nil {
 		return "", err
 	}
-	f, err := os.CreateTemp(dir, name+"-"+time.Now().Format(time.DateOnly)+"-*.jubatus")
+	f, err := os.CreateTemp(dir, r.args[0]+"-"+time.Now().Format(time.DateOnly)+"-*.jubatus")
 	if err != nil {
 		return "", err
 	}
 	f.Close()
 
-	challenger := backup.Cluster{Type: typ, Name: name + activity.ChallengerSuffix}
+	challenger := backup.Cluster{Type: r.challenger.Type, Name: r.challenger.name}
 	err = r.withServers(func(s *backup.Servers) error { return s.Export(r.ctx, challenger, f.Name(), io.Discard) })
 	if err != nil {
 		return "", errors.Join(err, os.Remove(f.Name()))
@@ -87,8 +94,9 @@ func (r *run) exportChallenger(typ, name, dir string) (path string, err error) {
 
 // hasVersion reports whether the model with a name has a version. Release 1.4.0 has recorded the number 0, and then any
 // from before a promotion counts.
-func (r *run) hasVersion(name string, number uint64) bool {
-	found, _ := r.agents().Find(r.ctx, name) // a version that cannot be reached does not count
+func (r retirement) hasVersion() bool {
+	number := r.challenger.Trial.Version
+	found, _ := r.agents().Find(r.ctx, r.args[0]) // a version that cannot be reached does not count
 	return slices.ContainsFunc(found.Entries(), func(e versions.Entry) bool { return e.Number == number || number == 0 && e.Cause == versions.Promote })
 }
 
@@ -97,13 +105,13 @@ const handOverLimit = 10 * time.Minute
 
 // handOver moves the predictions that a challenger has made as the current model, and that still wait for labels, to the
 // present one. If that fails, they are lost, unless a user on a terminal declines.
-func (r *run) handOver(challenger recorded) error {
-	if !hasMethod(challenger.Type, "predict") {
+func (r retirement) handOver() error {
+	if !hasMethod(r.challenger.Type, "predict") {
 		return nil
 	}
-	all, err := diagnosis.Observe(r.ctx, r.c, r.network, challenger.cluster)
+	all, err := diagnosis.Observe(r.ctx, r.c, r.network, r.challenger.cluster)
 	for _, o := range all {
-		if o.Model.ID != challenger.ID {
+		if o.Model.ID != r.challenger.ID {
 			continue
 		}
 		if state := o.State(); state != diagnosis.Ready {
@@ -115,12 +123,12 @@ func (r *run) handOver(challenger recorded) error {
 		}
 		for _, server := range o.Active() {
 			c := r.network.Client(server.Addr(), handOverLimit)
-			_, failed := c.CallArgs(r.ctx, wire.MethodHandOver, challenger.cluster, wanted.Rival(challenger.cluster))
+			_, failed := c.CallArgs(r.ctx, wire.MethodHandOver, r.challenger.cluster, wanted.Rival(r.challenger.cluster))
 			c.Close()
 			err = errors.Join(err, failed)
 		}
 	}
-	if err == nil || r.ctx.Err() != nil || !challenger.Trial.Answered {
+	if err == nil || r.ctx.Err() != nil || !r.challenger.Trial.Answered {
 		return r.ctx.Err()
 	}
 	loss := "predictions from before the promotion may still wait for labels, and cannot move to the current model: " + err.Error()

@@ -154,15 +154,16 @@ func (r *run) warnOfRows(typ, cluster string) int {
 	if !hasMethod(typ, "get_all_rows") {
 		return 0
 	}
-	rows, _ := r.names(typ, cluster, "get_all_rows", readList) // promote looks again
+	rows, _ := r.serversOf(typ, cluster).names("get_all_rows", readList) // promote looks again
 	if len(rows) > 0 {
 		r.warn(fmt.Sprintf("the challenger begins without the %d rows of %s: send them again before you promote it", len(rows), r.args[0]))
 	}
 	return len(rows)
 }
 
-// trial is a name with a challenger.
+// trial is a current model and its challenger. It compares them, and promotes the challenger.
 type trial struct {
+	*run
 	wanted.Pair
 	current, challenger wanted.Model
 }
@@ -173,6 +174,7 @@ func (r *run) findTrial() (t trial, err error) {
 		return t, err
 	}
 	record, err := wanted.Read(r.ctx, r.c)
+	t.run = r
 	t.Pair, _ = record.Pair(r.args[0])
 	t.current, t.challenger = record.Models[t.Current], record.Models[t.Challenger]
 	if err == nil && (t.Challenger == "" || t.challenger.Deleted) {
