@@ -99,7 +99,8 @@ func (meta topicMetadata) source(partition int32) string {
 	return positions.Source(meta.name, meta.identity(), partition)
 }
 
-// describe returns the metadata of a topic.
+// describe returns the current metadata of a topic. kadm would answer from a cache, which hides a new leader epoch or a
+// recreated topic, and its error for an incomplete response cannot be recognized for a retry.
 func (b brokers) describe(ctx context.Context, name string) (topicMetadata, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
@@ -149,7 +150,8 @@ var (
 	logEnd     = offsetSpec{-1, 0}
 )
 
-// listOffsets returns the specified offsets in some partitions of a topic. After an error, it returns those that it has.
+// listOffsets returns the specified offsets in the given partitions. After an error, it returns the offsets that it has.
+// kadm can only list whole topics, so one offline partition would fail all, and its search by time sees open transactions.
 func (b brokers) listOffsets(ctx context.Context, name string, partitions []int32, at offsetSpec) (offsets, error) {
 	all, topic := offsets{}, kmsg.ListOffsetsRequestTopic{Topic: name}
 	if len(partitions) == 0 {

@@ -88,6 +88,7 @@ func (c commit) since() string {
 
 // commits returns the committed offsets of a group in a topic, by partition. It leaves out commits for an earlier topic
 // of that name, but not those that a mirror has copied from another cluster.
+// kadm can only fetch all topics of a group, and then omits a topic that is not permitted or whose id it cannot resolve.
 func (b brokers) commits(ctx context.Context, group string, meta topicMetadata) (map[int32]commit, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()

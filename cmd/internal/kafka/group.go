@@ -1,13 +1,16 @@
 package kafka
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"strings"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -101,22 +104,18 @@ func (m *member) failure(log *slog.Logger) error {
 func (m *member) hasRival(ctx context.Context) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	request := kmsg.NewPtrDescribeGroupsRequest()
-	request.Groups = []string{m.group}
-	response, err := request.RequestWith(ctx, m)
-	for i := 0; err == nil && i < len(response.Groups); i++ {
-		err = kerr.ErrorForCode(response.Groups[i].ErrorCode)
-		for _, other := range response.Groups[i].Members {
-			owner, same := strings.CutPrefix(other.ClientID, m.topic.clientPrefix())
-			if same && owner != m.owner && owner != noOwner && m.owner != noOwner {
-				return true, nil
-			}
-		}
+	groups, err := kadm.NewClient(m.Client).DescribeGroups(ctx, m.group)
+	if shards, ok := errors.AsType[*kadm.ShardErrors](err); ok {
+		err = shards.Errs[0].Err // One group has only one shard.
 	}
-	if err != nil {
-		err = fmt.Errorf("look up the members of the group %s: %w", m.group, err)
+	if err = cmp.Or(err, groups[m.group].Err); err != nil {
+		return false, brokerFailure(fmt.Errorf("look up the members of the group %s: %w", m.group, err))
 	}
-	return false, brokerFailure(err)
+
+	return slices.ContainsFunc(groups[m.group].Members, func(other kadm.DescribedGroupMember) bool {
+		owner, sameTopic := strings.CutPrefix(other.ClientID, m.topic.clientPrefix())
+		return sameTopic && owner != m.owner && owner != noOwner && m.owner != noOwner
+	}), nil
 }
 
 // commit commits offsets by partition.

@@ -6,7 +6,7 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kadm"
 
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/rpc/wire/positions"
@@ -78,22 +78,11 @@ func (b brokers) move(ctx context.Context, group string, meta topicMetadata, log
 		return err
 	}
 
-	moved := kmsg.OffsetCommitRequestTopic{Topic: meta.name, TopicID: meta.id}
+	var moved kadm.Offsets
 	for p, offset := range from {
-		one := kmsg.NewOffsetCommitRequestTopicPartition()
-		one.Partition, one.Offset = p, offset
-		one.Metadata = new(markMoved + markSince + t.since)
-		moved.Partitions = append(moved.Partitions, one)
+		moved.Add(kadm.Offset{Topic: meta.name, Partition: p, At: offset, LeaderEpoch: -1, Metadata: markMoved + markSince + t.since})
 	}
-
-	request := kmsg.NewPtrOffsetCommitRequest()
-	request.Group = group
-	request.Topics = []kmsg.OffsetCommitRequestTopic{moved}
-	response, err := request.RequestWith(ctx, b)
-	if err == nil {
-		err = commitError(response)
-	}
-	if err != nil {
+	if err := kadm.NewClient(b.Client).CommitAllOffsets(ctx, group, moved); err != nil {
 		return fmt.Errorf("--since: move the group %s: %w", group, err)
 	}
 	log.Info(fmt.Sprintf("the group %s starts at the records since %s", group, t.sinceTime.UTC().Format(time.RFC3339)))
