@@ -8,7 +8,6 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/commands/jubaconv"
 )
 
-// runJubaconv runs the program jubaconv.
 func runJubaconv(args []string, stdout, stderr io.Writer) int {
 	o := option.New("jubaconv")
 	input := o.String("input-format", 'i', "input format (json/datum)", "json", "json", "datum")

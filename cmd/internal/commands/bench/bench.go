@@ -95,7 +95,6 @@ func action(c *cli.Context, args []string) error {
 	return nil
 }
 
-// parse returns the settings of a command line.
 func parse(c *cli.Context, args []string) (settings, error) {
 	s := settings{
 		Addr: args[0], Name: command.Optional(args, 1),
@@ -124,7 +123,7 @@ func parse(c *cli.Context, args []string) (settings, error) {
 	return s, nil
 }
 
-// bench is one execution of the command.
+// bench is one execution of "jubatus bench".
 type bench struct {
 	settings
 	server   connect.Server
@@ -134,7 +133,7 @@ type bench struct {
 
 func seconds(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }
 
-// plan inspects the server, and prepares the calls for it.
+// plan inspects the server, and prepares the workload for it.
 func (b *bench) plan(ctx context.Context) (*target, *workload, error) {
 	client := b.server.Open(seconds(b.Timeout))
 	defer client.Close()
@@ -152,7 +151,6 @@ func (b *bench) plan(ctx context.Context) (*target, *workload, error) {
 	return server, work, err
 }
 
-// run measures a server.
 func (b *bench) run(ctx context.Context) (*report, error) {
 	server, work, err := b.plan(ctx)
 	if err != nil {
@@ -188,8 +186,7 @@ func (b *bench) run(ctx context.Context) (*report, error) {
 	return p, nil
 }
 
-// watch reports progress until ctx is done. It returns how long the server used
-// processors in the measured time.
+// watch reports progress until ctx is done. It returns the CPU time that the server used during the measurement.
 func (b *bench) watch(ctx context.Context, r *recorder, until time.Time, pid int) (cpu time.Duration) {
 	from, end := time.NewTimer(time.Until(r.from)), time.NewTimer(time.Until(until))
 	defer from.Stop()

@@ -13,14 +13,13 @@ import (
 )
 
 const (
-	// maxInFlight is how many calls of an open loop may be unanswered. When there
-	// are more, calls are sent late, but still count from when they were due.
+	// maxInFlight limits the unanswered calls of an open loop. Further calls are sent late, but their latency still
+	// counts from when they were due.
 	maxInFlight = 1 << 16
 	// maxBatch is how many calls that are due at the same time are sent together.
 	maxBatch = 64
-	// maxDelay is how long after the end calls of an open loop are still sent.
-	maxDelay = 100 * time.Millisecond
-	// reconnectPause is the time between two attempts to connect again.
+	// maxDelay is how long after the end of the run an open loop still sends overdue calls.
+	maxDelay       = 100 * time.Millisecond
 	reconnectPause = 100 * time.Millisecond
 	// timeoutStep is the precision of timeouts.
 	timeoutStep = 100 * time.Millisecond
@@ -28,44 +27,43 @@ const (
 	patience = time.Second
 )
 
-// driver makes the calls of a workload until a time and records their results.
+// driver makes the calls of a workload until a deadline, and records their results.
 type driver struct {
 	gateways    *gateways.Client
 	work        *workload
 	recorder    *recorder
-	begin       time.Time // of the first call
+	begin       time.Time // when the first call begins
 	until       time.Time // no call begins later
 	connections int
 	pipeline    int           // calls that a connection of a closed loop has in flight
 	rate        float64       // calls per second in an open loop; 0 for a closed loop
-	timeout     time.Duration // of a call
+	timeout     time.Duration // the limit for each call
 
 	lanes    []*lane
-	calls    sync.WaitGroup // in flight
+	calls    sync.WaitGroup // counts the calls in flight
 	inFlight atomic.Int64
 	stopped  atomic.Bool // no more calls begin
 	closing  atomic.Bool // results no longer count
 	unsent   int         // calls of an open loop that were due but not sent
-	full     bool        // whether there were maxInFlight calls
+	full     bool        // whether the calls in flight have reached maxInFlight
 }
 
 // lane is one connection, which is replaced when it is lost.
 type lane struct {
 	d      *driver
 	client atomic.Pointer[gateways.Lease]
-	failed chan *slot // whose connections were lost
+	failed chan *slot // receives the slots whose calls failed because the connection was lost
 }
 
-// slot makes one call after the other.
+// slot is a place for one call in flight. It is reused for call after call.
 type slot struct {
 	lane   *lane
 	client *gateways.Lease
 	call   *encoded
 	sent   rpc.Call
-	began  time.Time // or was due
+	began  time.Time // when the current call began, or was due
 }
 
-// connect opens all connections.
 func (d *driver) connect(ctx context.Context) error {
 	errs := make(chan error, d.connections)
 	for range d.connections {
@@ -129,7 +127,7 @@ func (d *driver) run(ctx context.Context) {
 	<-ended
 }
 
-// interrupted returns a channel that is closed some time after ctx is done.
+// interrupted returns a channel that is closed once ctx has been done for the given duration.
 func interrupted(ctx context.Context, later time.Duration) <-chan struct{} {
 	c := make(chan struct{})
 	context.AfterFunc(ctx, func() { time.AfterFunc(later, func() { close(c) }) })
@@ -150,7 +148,7 @@ func (d *driver) pace(ctx context.Context) {
 		}
 		for ; now.Before(due(i)); now = time.Now() {
 			b.Flush()
-			sleep(min(due(i).Sub(now), patience)) // a signal may arrive
+			sleep(min(due(i).Sub(now), patience)) // wakes up regularly to notice an interruption
 			if ctx.Err() != nil {
 				return
 			}
@@ -178,7 +176,7 @@ func (s *slot) begin(b *rpc.Batch, began, now time.Time) {
 	d.calls.Add(1)
 	d.inFlight.Add(1)
 	s.client, s.call, s.began = s.lane.client.Load(), d.work.take(), began
-	// Calls that time out together cost the client less.
+	// Deadlines are rounded, because calls that share one cost the client less.
 	deadline := d.begin.Add((now.Sub(d.begin) + d.timeout).Truncate(timeoutStep) + timeoutStep)
 	if err := s.client.Conn.Start(&s.sent, s, 0, d.work.methods[s.call.method], s.call.params, deadline, b); err != nil {
 		s.HandleResponse(b, 0, nil, err)
@@ -200,7 +198,7 @@ func (s *slot) HandleResponse(b *rpc.Batch, _ int, _ []byte, err error) {
 	case errors.As(err, &call) && !errors.Is(err, rpc.ErrTimeout): // the connection was lost
 		select {
 		case s.lane.failed <- s:
-		default: // the open loop has reported enough of them
+		default: // an open loop does not wait until the failure is received
 		}
 	case d.rate == 0 && !d.stopped.Load() && now.Before(d.until):
 		s.begin(b, now, now)

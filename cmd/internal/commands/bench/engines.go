@@ -10,8 +10,8 @@ import (
 type operation struct {
 	method string
 	args   func(g *generator) []any // after the cluster's name
-	bulk   bool                     // whether a call has several data
-	extra  bool                     // only called if it is asked for
+	bulk   bool                     // whether a call carries several datums
+	extra  bool                     // whether the method is only called when the user names it
 }
 
 // invoke calls a method of the server.
@@ -19,11 +19,11 @@ type invoke func(method string, args ...any) (result []byte, err error)
 
 // engine is how a type of server is typically used.
 type engine struct {
-	setup      func(g *generator, do invoke) error // before all other calls; nil if that is not necessary
+	setup      func(g *generator, do invoke) error // runs before all other calls; may be nil
 	operations []operation
 }
 
-// engines has the engines by their type.
+// engines maps each type of server to its typical use.
 var engines = map[string]engine{
 	"anomaly": {operations: []operation{
 		{method: "add", args: func(g *generator) []any { return []any{g.any()} }},

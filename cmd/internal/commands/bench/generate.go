@@ -10,16 +10,16 @@ import (
 
 // shape is what generated data look like.
 type shape struct {
-	Words   int `json:"words"`   // of a text
-	Numbers int `json:"numbers"` // of a datum
-	Labels  int `json:"labels"`  // or arms, keywords, keys
-	Batch   int `json:"batch"`   // data in a call
+	Words   int `json:"words"`   // words per text
+	Numbers int `json:"numbers"` // numeric features per datum
+	Labels  int `json:"labels"`  // distinct labels, arms, keywords or keys
+	Batch   int `json:"batch"`   // datums per call
 }
 
 const (
-	commonWords = 50000 // that all texts have
-	topicWords  = 500   // of one label
-	rows        = 10000 // ids of rows, which limits the size of the model
+	commonWords = 50000 // the size of the vocabulary that all labels share
+	topicWords  = 500   // the size of each label's own vocabulary
+	rows        = 10000 // distinct row ids, which limits the size of the model
 	graphNodes  = 100
 	similar     = 10 // how many similar rows a call asks for
 )
@@ -30,7 +30,7 @@ type generator struct {
 	random        *rand.Rand
 	common, topic *rand.Zipf
 	documents     int
-	nodes         []string // of a graph
+	nodes         []string // the ids of the graph's nodes
 }
 
 func newGenerator(s shape, seed uint64) *generator {
@@ -42,8 +42,7 @@ func newGenerator(s shape, seed uint64) *generator {
 	}
 }
 
-// text returns words of which few are frequent, as in a language. Some depend on
-// the label.
+// text returns random words with a skewed frequency, as in natural language. Some of the words depend on the label.
 func (g *generator) text(label int) string {
 	var text []byte
 	for i := range g.Words {
@@ -80,8 +79,8 @@ func (g *generator) node() string     { return g.nodes[g.random.IntN(len(g.nodes
 
 func labelName(label int) string { return fmt.Sprint("label", label) }
 
-// position returns where a document is in its stream. All are in one interval,
-// so that none is too old when the calls are repeated.
+// position returns a document's position in its stream. All positions are in one interval, so that no document is
+// too old when the workload starts over.
 func (g *generator) position() float64 {
 	g.documents++
 	return float64(g.documents) * 1e-6

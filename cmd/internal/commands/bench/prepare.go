@@ -15,7 +15,7 @@ import (
 // examples is how many calls train a model before the measurement.
 const examples = 1000
 
-// prepare chooses and encodes the calls, and trains the server if they may.
+// prepare chooses and encodes the calls. If they may change the model, it also trains the server first.
 func (b *bench) prepare(ctx context.Context, client *rpc.Client, server *target) (*workload, error) {
 	s := server.service
 	b.Type = s.Type
@@ -77,7 +77,7 @@ func (b *bench) prepare(ctx context.Context, client *rpc.Client, server *target)
 	}
 }
 
-// train gives the server something to work with.
+// train fills the server's model, so that the measured queries have data to work with.
 func (b *bench) train(ctx context.Context, client *rpc.Client, g *generator, s *service.Service) error {
 	if setup := engines[s.Type].setup; setup != nil {
 		err := setup(g, func(method string, args ...any) ([]byte, error) {
@@ -92,7 +92,7 @@ func (b *bench) train(ctx context.Context, client *rpc.Client, g *generator, s *
 	if err != nil {
 		return err
 	}
-	for calls := range slices.Chunk(w.calls, 32) { // together, which is faster
+	for calls := range slices.Chunk(w.calls, 32) { // sending calls in groups is faster
 		sent := make([]*rpc.Pending, len(calls))
 		for i, c := range calls {
 			if sent[i], err = client.Send(w.methods[c.method], c.params); err != nil {

@@ -12,8 +12,7 @@ import (
 )
 
 const (
-	// maxLatency is the longest latency that a histogram has; longer ones count
-	// as this one.
+	// maxLatency is the upper bound of the histograms. Longer latencies are recorded as maxLatency.
 	maxLatency = time.Hour
 	// maxKinds is how many different errors are reported.
 	maxKinds = 20
@@ -21,20 +20,20 @@ const (
 
 // recorder collects the results of calls. It is safe for concurrent use.
 //
-// Latencies and errors count for the calls that begin in the measured time, even if
-// they end later: the slowest would be missing otherwise. The rate is that of answers
-// in this time, because a server that is too slow answers earlier calls in it.
+// Latencies and errors count for the calls that begin in the measured time, even if they end later: the slowest
+// would be missing otherwise. The rate counts the answers that arrive in that time, because an overloaded server
+// is then still answering earlier calls.
 type recorder struct {
 	from time.Time
 
 	mu       sync.Mutex
 	until    time.Time
 	methods  []*hdrhistogram.Histogram // latencies in nanoseconds, by the method's index
-	answered []int                     // successful calls that ended in time, in the same order
+	answered []int                     // successful calls that ended during the measurement, by the method's index
 	errors   map[string]int            // failed calls by kind
 	failed   int
-	recent   *hdrhistogram.Histogram // since the last call of progress
-	faults   int                     // since then
+	recent   *hdrhistogram.Histogram // latencies since the last call of progress
+	faults   int                     // errors since the last call of progress
 }
 
 func newHistogram() *hdrhistogram.Histogram {
@@ -52,7 +51,7 @@ func newRecorder(methods int, from time.Time, duration time.Duration) *recorder 
 	return r
 }
 
-// add records a call that began, or should have begun, at a time.
+// add records the result of a call. In an open loop, began is when the call was due.
 func (r *recorder) add(method int, began, ended time.Time, err error) {
 	latency := min(max(int64(ended.Sub(began)), 1), int64(maxLatency))
 	r.mu.Lock()
@@ -60,7 +59,7 @@ func (r *recorder) add(method int, began, ended time.Time, err error) {
 	if err != nil {
 		r.faults++
 	} else {
-		_ = r.recent.RecordValue(latency) // is in range
+		_ = r.recent.RecordValue(latency) // the latency is within the histogram's range
 		if r.measures(ended) {
 			r.answered[method]++
 		}
@@ -80,10 +79,10 @@ func (r *recorder) add(method int, began, ended time.Time, err error) {
 	r.errors[kind]++
 }
 
-// measures reports whether a time is in the measured time.
+// measures reports whether t is within the measurement.
 func (r *recorder) measures(t time.Time) bool { return !t.Before(r.from) && t.Before(r.until) }
 
-// end ends the measured time early.
+// end ends the measurement early.
 func (r *recorder) end(now time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -16,7 +16,6 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/cli/display"
 )
 
-// settings are the options of a run.
 type settings struct {
 	Addr        string  `json:"addr"`
 	Name        string  `json:"name"`
@@ -39,10 +38,10 @@ type settings struct {
 type report struct {
 	Settings    settings       `json:"settings"`
 	Interrupted bool           `json:"interrupted"`
-	Seconds     float64        `json:"seconds"`     // measured
-	KeptUp      bool           `json:"kept_up"`     // with the rate of an open loop
+	Seconds     float64        `json:"seconds"`     // the duration of the measurement
+	KeptUp      bool           `json:"kept_up"`     // whether the server sustained the rate of an open loop
 	Unsent      int            `json:"unsent"`      // calls that were due but not sent
-	ClientSlow  bool           `json:"client_slow"` // whether that is the fault of this process
+	ClientSlow  bool           `json:"client_slow"` // whether this process, not the server, was too slow for the rate
 	Processor   float64        `json:"server_cpu_per_call,omitempty"`
 	Failed      int            `json:"failed"`
 	Errors      map[string]int `json:"errors"`
@@ -50,10 +49,10 @@ type report struct {
 	Methods []metrics `json:"methods"`
 }
 
-// metrics are those of one method or all.
+// metrics are the throughput and latencies of one method, or of all methods together.
 type metrics struct {
 	Method  string   `json:"method,omitempty"`
-	Calls   int64    `json:"calls"` // without those that failed
+	Calls   int64    `json:"calls"` // successful calls
 	Rate    float64  `json:"calls_per_second"`
 	Mean    float64  `json:"mean"`
 	P50     float64  `json:"p50"`
@@ -64,8 +63,7 @@ type metrics struct {
 	Buckets []bucket `json:"buckets"`
 }
 
-// bucket counts the calls whose latency is less than a limit, and not less than
-// that of the bucket before.
+// bucket counts the calls with a latency below its limit, but not below the limit of the previous bucket.
 type bucket struct {
 	Below float64 `json:"below"`
 	Calls int64   `json:"calls"`
@@ -74,7 +72,6 @@ type bucket struct {
 // keptUp is the share of an open loop's rate that a server must reach.
 const keptUp = 0.9
 
-// newReport evaluates what r has recorded.
 func newReport(s settings, r *recorder, methods []string, unsent int, cpu time.Duration) *report {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -178,7 +175,6 @@ func (p *report) latencyRows() [][]string {
 	return rows
 }
 
-// bucketRows returns the histogram of latencies.
 func (p *report) bucketRows() (rows [][]string) {
 	for _, bucket := range p.Buckets {
 		share := float64(bucket.Calls) / float64(p.Calls)
@@ -188,7 +184,7 @@ func (p *report) bucketRows() (rows [][]string) {
 	return rows
 }
 
-// explain adds what the metrics do not show by themselves.
+// explain adds notes on how to interpret the metrics.
 func (p *report) explain(b *strings.Builder) {
 	if p.Processor > 0 {
 		fmt.Fprintf(b, "\nThe server used %s of processor time for each call.\n", round(p.Processor))
@@ -212,7 +208,7 @@ func (p *report) explain(b *strings.Builder) {
 
 func number(x float64) string { return strconv.FormatFloat(x, 'f', -1, 64) }
 
-// round returns a time with three digits.
+// round converts seconds to a duration with three significant digits.
 func round(seconds float64) time.Duration {
 	d := time.Duration(seconds * float64(time.Second))
 	unit := time.Duration(1)

@@ -22,10 +22,10 @@ type target struct {
 	service *service.Service
 	servers int
 	empty   bool // whether it certainly has no data
-	pid     int  // of the server, 0 if it is elsewhere or there are several
+	pid     int  // the server's process id; 0 if it is remote or there are several servers
 }
 
-// inspect asks for the status of all servers with a name.
+// inspect reads the status of all servers of the named model.
 func inspect(ctx context.Context, client *rpc.Client, name string) (*target, error) {
 	result, err := client.CallArgs(ctx, "get_status", name)
 	switch {
@@ -57,7 +57,7 @@ func inspect(ctx context.Context, client *rpc.Client, name string) (*target, err
 	return t, nil
 }
 
-// parseStatus reads the values of each server.
+// parseStatus decodes the result of get_status, which has one map for each server.
 func parseStatus(result []byte) ([]map[string]string, error) {
 	r := mpack.NewReader(result)
 	servers, err := r.MapHeader()
@@ -93,16 +93,14 @@ func text(r *mpack.Reader) (key, value string, err error) {
 	return key, value, err
 }
 
-// sizes are values of a status that are zero as long as a model is empty. Each
-// engine has some of them.
+// sizes are the keys of get_status whose values are zero while a model is empty. Each engine reports only some of them.
 var sizes = []string{
 	"update_count", "last_loaded", "num_classes", "num_features", "model_version", "weight_manager_version",
 	"master_document_count", "diff_document_count", "num_id", "num_id_master", "num_id_diff", "max_id", "data",
 	"global_node_num", "local_node_num", "all_keywords",
 }
 
-// isEmpty reports whether a server has no data. Servers in a cluster may have
-// those of others, so the answer is no.
+// isEmpty reports whether a server certainly has no data. It is false for a server in a cluster, which may hold its peers' data.
 func isEmpty(status map[string]string) bool {
 	if status["is_standalone"] != "1" || status["update_count"] == "" {
 		return false
@@ -125,8 +123,7 @@ func localProcess(pid, program string) int {
 	return n
 }
 
-// processorTime returns how long a process has used processors, in units of
-// 10 ms, or 0 if that is unknown.
+// processorTime returns the CPU time of a process, with a precision of 10 ms, or 0 if it is unknown.
 func processorTime(pid int) time.Duration {
 	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if pid == 0 || err != nil {
@@ -138,7 +135,7 @@ func processorTime(pid int) time.Duration {
 		return 0
 	}
 	var ticks int
-	for _, field := range fields[11:13] { // in user mode and in the kernel
+	for _, field := range fields[11:13] { // utime and stime
 		n, err := strconv.Atoi(string(field))
 		if err != nil {
 			return 0

@@ -10,5 +10,5 @@ import (
 // longer.
 func sleep(d time.Duration) {
 	t := unix.NsecToTimespec(int64(d))
-	_ = unix.Nanosleep(&t, nil) // the caller looks at the time if it was interrupted
+	_ = unix.Nanosleep(&t, nil) // the caller checks the clock, so an interruption is harmless
 }

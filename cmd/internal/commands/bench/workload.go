@@ -17,9 +17,9 @@ import (
 )
 
 const (
-	// distinct is how many different calls are generated. They are repeated.
+	// distinct is how many different calls are generated. The run cycles through them.
 	distinct = 10000
-	// maxBytes limits their memory.
+	// maxBytes limits the total size of the generated calls.
 	maxBytes = 64 << 20
 )
 
@@ -30,7 +30,7 @@ type workload struct {
 	next    atomic.Uint64
 }
 
-// encoded is a call of a method, by its index.
+// encoded is an encoded call, with the index of its method.
 type encoded struct {
 	method int
 	params []byte
@@ -47,8 +47,8 @@ func (w *workload) add(method string, params []byte) {
 	w.calls = append(w.calls, encoded{i, params})
 }
 
-// choose returns the usual operations of a service, or only that of a method. write
-// says whether they may change the model.
+// choose returns the usual operations of a service, or only the operation of the named method. write says whether
+// operations may change the model.
 func choose(s *service.Service, method string, write bool) (writes, reads []operation) {
 	for _, o := range engines[s.Type].operations {
 		m, ok := s.Method(o.method)
@@ -85,8 +85,7 @@ func generate(g *generator, name string, n int, writes, reads []operation, readS
 	return w, nil
 }
 
-// readCalls reads calls of a method from a file: each line has the arguments of one,
-// in JSON as for HTTP.
+// readCalls reads calls of a method from a file. Each line has the arguments of one call, in the JSON of the HTTP interface.
 func readCalls(path, name string, m *service.Method) (*workload, error) {
 	f, err := os.Open(path)
 	if err != nil {

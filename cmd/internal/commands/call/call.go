@@ -121,7 +121,6 @@ func (r request) callOnce(c *cli.Context, server connect.Server, params []byte) 
 	return nil
 }
 
-// maxError is the maximum length of an error in the output.
 const maxError = 4000
 
 func fail(err error, code int) error {

@@ -15,7 +15,7 @@ import (
 type line struct {
 	number  int
 	params  []byte
-	invalid error // why it has no params
+	invalid error // why the line could not be encoded as params
 	large   bool  // whether it is an update that a server may refuse for its size
 
 	receive func() ([]byte, error) // waits for the result of its latest attempt
@@ -24,11 +24,11 @@ type line struct {
 // lines converts an input to calls. When its context ends, it reads no more, but still delivers the
 // complete lines that it has taken from the input.
 type lines struct {
-	ready chan *line // closed after the last one; then the other fields can be read
-	count int        // of lines, also blank ones
-	err   error      // of reading
+	ready chan *line // closed after the last line; only then may the other fields be read
+	count int        // lines read, including blank ones
+	err   error      // the error that ended the reading
 
-	ahead *semaphore.Weighted // has the weights of the lines that were delivered and not released
+	ahead *semaphore.Weighted // holds the weights of the lines that are delivered but not yet released
 }
 
 // Long lines are only read a little ahead, so that they stay in the processor's cache. A line counts with its size,
@@ -78,16 +78,16 @@ func (l *lines) add(r request, text []byte) {
 	if text = bytes.TrimRight(text, " \t\r\n"); len(text) > 0 {
 		params, err := r.lineParams(text)
 		if err != nil {
-			err = errors.New(err.Error()) // it may refer to the text, which the next line overwrites
+			err = errors.New(err.Error()) // the original error may refer to the buffer, which the next line overwrites
 		}
 		next := &line{number: l.count, params: params, invalid: err}
-		_ = l.ahead.Acquire(context.Background(), next.weight()) // only a context makes it fail
+		_ = l.ahead.Acquire(context.Background(), next.weight()) // cannot fail with this context
 		l.ready <- next
 	}
 }
 
-// read returns the next bytes in b, or none if the context ends first. A read of standard input cannot be
-// interrupted, so it then keeps b until the process ends.
+// read reads into b and returns the bytes, or nothing if ctx ends first. A read of standard input cannot be
+// interrupted, so in that case it keeps using b until the process ends.
 func read(ctx context.Context, in io.Reader, b []byte) ([]byte, error) {
 	type result struct {
 		chunk []byte
@@ -111,5 +111,5 @@ func read(ctx context.Context, in io.Reader, b []byte) ([]byte, error) {
 	}
 }
 
-// lastRead is how long a read may take that has begun before the context has ended.
+// lastRead is how long to wait for a pending read after the context has ended.
 const lastRead = 100 * time.Millisecond

@@ -6,7 +6,7 @@ import "github.com/jubatus/jubatus-go/rpc/outcome"
 type errorCode string
 
 const (
-	failed      errorCode = "failed"      // repeating the call would not help
+	failed      errorCode = "failed"      // a retry would not help
 	unavailable errorCode = "unavailable" // it was not executed, and may succeed later
 	unknown     errorCode = "no_response" // it may have been executed
 )

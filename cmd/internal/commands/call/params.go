@@ -22,7 +22,7 @@ func (r request) params(args [][]byte) ([]byte, error) {
 	return r.envelope(encoded, n), nil
 }
 
-// envelope returns the params with n encoded arguments.
+// envelope wraps n encoded arguments in the params array of a call.
 func (r request) envelope(encoded []byte, n int) []byte {
 	if !r.named {
 		return append(mpack.AppendArrayHeader(nil, n), encoded...)
@@ -30,8 +30,8 @@ func (r request) envelope(encoded []byte, n int) []byte {
 	return append(mpack.AppendRaw(mpack.AppendArrayHeader(nil, n+1), r.name), encoded...)
 }
 
-// lineParams encodes the params for a line. It is an array of the arguments, or the body of an HTTP
-// request. Surplus arguments, which servers ignore, are the last reading: they may be further examples.
+// lineParams encodes the params for a line, which is an array of the arguments or the body of an HTTP request. Only if nothing
+// else fits is the line taken to have surplus arguments: servers ignore those, but the user may mean further examples.
 func (r request) lineParams(line []byte) (params []byte, err error) {
 	methods := r.signatures()
 	if args := elements(line); args != nil && slices.ContainsFunc(methods, func(m *service.Method) bool { return len(m.Args) == len(args) }) {
@@ -57,8 +57,8 @@ func (r request) lineParams(line []byte) (params []byte, err error) {
 	return params, err
 }
 
-// elements returns those of a JSON array without checking them. If there are more than any method takes, the last one
-// has the rest. The result is nil if the text is certainly no array with elements.
+// elements splits a JSON array into its elements, without validating them. If there are more than any method
+// takes, the last element holds the rest. The result is nil if the text is certainly not a non-empty array.
 func elements(text []byte) (all [][]byte) {
 	const most = 8
 	text = bytes.Trim(text, blanks)
@@ -101,7 +101,7 @@ func (r request) readsOnly() bool {
 	return r.always(func(m *service.Method) bool { return m.Role == service.Read })
 }
 
-// always reports whether the method is known, and has a property in all services.
+// always reports whether the method is known, and has is true for it in every service that defines it.
 func (r request) always(has func(*service.Method) bool) bool {
 	known := false
 	for _, s := range service.Services() {
@@ -145,7 +145,7 @@ func (r request) signatures() []*service.Method {
 			found = append(found, m)
 		}
 	}
-	if r.method == "train" { // the bandit's is the first in the tables, but the least likely
+	if r.method == "train" { // the bandit's train comes first in the tables, but is the least likely
 		found = append(found[1:], found[0])
 	}
 	return found

@@ -27,8 +27,7 @@ import (
 
 const (
 	// window is the maximum number of calls that wait for their results.
-	window = 256
-	// reportEvery is the time between two reports of progress.
+	window      = 256
 	reportEvery = 5 * time.Second
 )
 
@@ -36,8 +35,8 @@ const (
 type stream struct {
 	request
 	client   rpc.ClientOptions
-	retry    time.Duration  // how long to repeat a call that was not executed
-	signals  chan os.Signal // the first one ends the input, and the second one the process
+	retry    time.Duration  // how long to retry a call that was not executed
+	signals  chan os.Signal // the first signal ends the input, and the second ends the process
 	in       io.Reader
 	out      io.Writer
 	diag     io.Writer
@@ -46,9 +45,9 @@ type stream struct {
 	query    bool            // whether the method only reads
 	stopped  context.Context // ends with a signal
 	pending  []*line         // sent and not printed, in order
-	retrying bool            // one of them was repeated, so later ones wait for all of them
-	large    int             // how many of them are large updates
-	width    int             // how many may be; 0 while that is unknown, which allows one
+	retrying bool            // whether a pending line was retried, so that new lines wait for all pending ones
+	large    int             // how many pending lines are large updates
+	width    int             // the limit for large; 0 while it is unknown, which allows one
 	absent   error           // why the stream has given up, or nil
 
 	calls, failed, unknown int
@@ -168,9 +167,9 @@ func (s *stream) hasRoom() bool {
 	return len(s.pending) < window && (s.large == 0 || s.large < s.width)
 }
 
-// largeCalls returns how many large updates may be pending. A proxy spreads those of the original's methods over its
-// servers, each of which then gets one to work on and another that waits. It returns 0 if the status is not
-// available, for example while the proxy starts. The next large update then asks again.
+// largeCalls returns how many large updates may be pending. A proxy spreads the calls of the original's methods
+// over its servers, each of which then gets one to work on and another that waits. It returns 0 if the status is
+// not available, for example while the proxy starts. The next large update then asks again.
 func (s *stream) largeCalls(ctx context.Context) int {
 	if s.width > 0 || !s.spreads() {
 		return max(s.width, 1)
@@ -231,7 +230,7 @@ func (s *stream) await(ctx context.Context, l *line, out *bufio.Writer) (result 
 		}
 		if began.IsZero() {
 			began = time.Now()
-			if s.retrying { // the reason may have ended while the line before was repeated
+			if s.retrying { // the cause of the failure may have ended while the previous line was retried
 				s.send(ctx, l)
 				continue
 			}
@@ -249,7 +248,7 @@ func (s *stream) await(ctx context.Context, l *line, out *bufio.Writer) (result 
 	}
 }
 
-// retryable reports whether a call may succeed later, and would count once.
+// retryable reports whether a failed call may succeed later, without being applied twice.
 func (s *stream) retryable(err error) bool {
 	return outcome.Of(err).Retryable(s.readsOnly() && !errors.Is(err, rpc.ErrTimeout))
 }

@@ -10,8 +10,9 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/access/cert"
 )
 
-// withAuthority adds what is wrong with the authority, given the certificates that have issued this machine's. An invalid one is
-// the first problem, and replaces advice that cannot help. It is only a warning if the cluster works, so it never changes the exit code.
+// withAuthority adds the faults of the certificate authority. issuers are the certificates that signed this
+// machine's. An invalid authority becomes the first problem, and replaces advice that cannot help. If the cluster
+// works, it is only a warning, so it never changes the exit code.
 func withAuthority(issuers []*x509.Certificate, now time.Time, problems []ensemble.Problem, risks []activity.Risk) ([]ensemble.Problem, []activity.Risk) {
 	const ownAdvice = ". If the authority is your own, replace the files that --tls names"
 	lasts := func(c *x509.Certificate) bool { return cert.CheckTime(c, now) == nil && !endsSoon(c, now) }
@@ -37,8 +38,8 @@ func withAuthority(issuers []*x509.Certificate, now time.Time, problems []ensemb
 	return slices.Insert(problems, 0, ensemble.Problem{What: what, Do: remedy}), risks
 }
 
-// endsSoon reports whether an authority is in the last twentieth of its time, which counts as a month to a year. Replacing it
-// concerns every machine and client.
+// endsSoon reports whether an authority expires within a twentieth of its lifetime, clamped to between a month and
+// a year. The notice is long because a replacement affects every machine and client.
 func endsSoon(c *x509.Certificate, now time.Time) bool {
 	const (
 		month = 30 * 24 * time.Hour

@@ -17,7 +17,6 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/outcome"
 )
 
-// backupOptions are the options of "cluster backup".
 type backupOptions struct {
 	location
 	noModels   bool
@@ -59,7 +58,7 @@ func (o *backupOptions) parse(args []string) (err error) {
 	return nil
 }
 
-// find also accepts ZooKeeper.
+// find returns the cluster. Unlike the other commands, backup also accepts one on ZooKeeper.
 func (o *backupOptions) find(c *cli.Context) (connect.Cluster, error) {
 	if !o.zooKeeper.Given {
 		return o.location.find(c)
@@ -112,7 +111,7 @@ func (r *run) warnOfMissing(a *backup.Archive) {
 	}
 }
 
-// reportWriter returns where a command reports that writes to a file. A stream may be standard output itself.
+// reportWriter returns where a command that writes to file prints its report. If file is a stream, it may be standard output.
 func reportWriter(c *cli.Context, file string) io.Writer {
 	if stream.Is(file) {
 		return c.App.ErrWriter

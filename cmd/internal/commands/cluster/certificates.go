@@ -18,21 +18,20 @@ import (
 )
 
 const (
-	// expirySoon is when the end of a certificate is a problem. Agents renew them
-	// earlier.
+	// expirySoon is the remaining lifetime below which a certificate is a problem. Agents renew certificates earlier than that.
 	expirySoon = 7 * 24 * time.Hour
 	// handshakeLimit is the timeout for reading a certificate.
 	handshakeLimit = 2 * time.Second
 )
 
-// certificates returns the problems with the certificates of this machine, of agents on
-// machines without a member, and of slots that do not answer. The survey has those of the others.
+// certificates returns the problems with the certificates of this machine, of agents on machines without a member,
+// and of slots that do not answer. The survey already covers the slots that answer.
 func (r *run) certificates(s *ensemble.Survey) []ensemble.Problem {
 	if r.cluster.TLS == nil {
 		return nil
 	}
 	if own := r.cluster.TLS.Certificate(); cert.CheckTime(own, time.Now()) != nil {
-		return []ensemble.Problem{expiry("this machine", own, time.Now())} // others do not answer
+		return []ensemble.Problem{expiry("this machine", own, time.Now())} // no other machine accepts this certificate
 	}
 	var addrs []string
 	for _, a := range r.agentsBeside(s) {

@@ -22,10 +22,10 @@ import (
 func (r *run) check(*location) error {
 	s := r.look()
 	if s.Ensemble != nil && len(s.Answers) < len(s.Asked) {
-		s = r.look() // a busy member may miss one request, and Look repeats none once it has found a majority
+		s = r.look() // a busy member may miss one request, and Look does not retry once it has found a majority
 	}
 
-	problems := r.certificates(s) // first, because they can be why slots do not answer
+	problems := r.certificates(s) // first, because a bad certificate can be why a slot does not answer
 	loss := r.lostAddress()
 	external := r.external(s)
 	if external {
@@ -54,7 +54,7 @@ func (r *run) check(*location) error {
 	return nil
 }
 
-// lostAddress returns the loss of this machine's address in the cluster, or nil.
+// lostAddress reports that this machine no longer has its address in the cluster. It returns nil if it still has it.
 func (r *run) lostAddress() *addresses.Loss {
 	m := r.cluster.Own
 	if m == nil {
@@ -113,7 +113,7 @@ func checkReport(problems []ensemble.Problem, risks []activity.Risk) string {
 // servers returns the problems of the processes of all clusters, and the warnings.
 func (r *run) servers(s *ensemble.Survey) (problems []ensemble.Problem, risks []activity.Risk) {
 	err := r.withCoordinator(func(c coord.Coordinator) (err error) {
-		// All three wait some seconds for a server that does not answer.
+		// The three checks run concurrently, because each waits several seconds for a server that does not answer.
 		var probes diagnosis.Probes
 		var probing sync.WaitGroup
 		probing.Go(func() { probes = diagnosis.Probe(r.ctx, c, r.network()) })

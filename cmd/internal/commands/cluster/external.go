@@ -21,17 +21,17 @@ import (
 const (
 	// memberLimit is the timeout for the status of one member.
 	memberLimit = 1500 * time.Millisecond
-	// etcdQuota is etcd's default. Releases before 3.6 do not report theirs.
+	// etcdQuota is etcd's default limit for its database. etcd before 3.6 does not report its limit.
 	etcdQuota = 2 << 30
 )
 
-// external reports whether an etcd answers at an address of the list, but no slot.
+// external reports whether a plain etcd answers at a listed address, and no member that Jubatus hosts does.
 func (r *run) external(s *ensemble.Survey) bool {
 	return len(s.Answers) == 0 && slices.ContainsFunc(ensemble.Inspect(r.ctx, r.cluster.TLS, r.cluster.Slots, memberLimit),
 		func(m ensemble.Report) bool { return m.Err == nil && m.Host == ensemble.Process{} })
 }
 
-// withEtcd calls f, also repeatedly, with a client that has the user's permissions.
+// withEtcd calls f with a client that has the user's permissions. It may call f several times.
 func (r *run) withEtcd(f func(context.Context, *clientv3.Client) error) error {
 	return r.withCoordinator(func(c coord.Coordinator) error {
 		ctx, cancel := context.WithTimeout(r.ctx, recordLimit)

@@ -19,7 +19,6 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/service"
 )
 
-// forgetOptions are the options of "cluster forget".
 type forgetOptions struct {
 	location
 	acceptLoss bool
@@ -76,12 +75,12 @@ func (r *run) forget(o *forgetOptions) error {
 	})
 }
 
-// roster has members by their ids.
+// roster maps ids to members.
 type roster = map[string]manifest.Member
 
 // forgetServers removes servers from the roster, all or none, and returns a report for the user.
 func forgetServers(ctx context.Context, s manifest.Store, names []string) (report string, err error) {
-	var lost roster // resolved once: a later attempt may read the result of an earlier one
+	var lost roster // resolved only once, because a retry may see the roster that an earlier attempt has written
 	_, err = s.Update(ctx, func(m manifest.Manifest, registered manifest.Servers) (_ manifest.Manifest, err error) {
 		if lost == nil {
 			if lost, err = resolve(m, registered, names); err != nil {
@@ -145,7 +144,7 @@ func errRunning(server string) error {
 // acceptLoss forgets all members that are away, clears the floor, and returns a report for the user.
 func acceptLoss(ctx context.Context, s manifest.Store, now time.Time) (report string, err error) {
 	var lost roster
-	var attempt uint64 // LossAccepted of the last attempt, which may have been stored
+	var attempt uint64 // the value of LossAccepted in the last attempt, whose write may have succeeded
 	_, err = s.Update(ctx, func(m manifest.Manifest, registered manifest.Servers) (manifest.Manifest, error) {
 		if attempt != 0 && m.LossAccepted == attempt {
 			return m, nil

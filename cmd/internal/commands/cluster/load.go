@@ -41,7 +41,6 @@ func chosen(all []backup.Cluster, names []string) ([]backup.Cluster, error) {
 	return parseClusters(names)
 }
 
-// loadOptions are the options of "cluster load".
 type loadOptions struct {
 	location
 	wait int // seconds
@@ -81,8 +80,8 @@ func (r *run) load(o *loadOptions) error {
 	})
 }
 
-// loadFrom loads clusters from an archive that was made of some files. named is set if the user has chosen them.
-// wait is the value of --wait.
+// loadFrom loads clusters from an archive that was built from files. named is set if the user has chosen the
+// clusters. wait is the value of --wait.
 func (r *run) loadFrom(a *backup.Archive, files []string, clusters []backup.Cluster, named bool, wait int) error {
 	again := "jubatus cluster load"
 	for _, file := range files {
@@ -109,15 +108,15 @@ type loading struct {
 	archive *backup.Archive
 	servers *backup.Servers
 	client  replace.Client
-	again   string // the command without its clusters
+	again   string // the command line without the names of clusters, for advice
 	wait    int    // the seconds for which to wait for agents
 
 	clusters []backup.Cluster
-	stopped  []backup.Cluster // those of them without servers
-	targets  []replace.Target // those that agents load; the command loads the others itself
+	stopped  []backup.Cluster // the clusters that have no servers
+	targets  []replace.Target // the clusters that agents load; the command loads the others itself
 }
 
-// prepare returns an error if a cluster that has servers cannot be loaded. Otherwise it advances their ids.
+// prepare returns an error if a cluster that has servers cannot be loaded. Otherwise it advances the id generators.
 func (l *loading) prepare(clusters []backup.Cluster, named bool) error {
 	record, err := wanted.Read(l.ctx, l.client.Coordinator)
 	if err != nil {
@@ -159,7 +158,7 @@ func (l *loading) prepare(clusters []backup.Cluster, named bool) error {
 	return nil
 }
 
-// check returns an error if a cluster cannot be loaded. If agents are to do that, it adds the target.
+// check returns an error if a cluster cannot be loaded. If agents are to load it, check adds it to the targets.
 func (l *loading) check(c backup.Cluster, record wanted.Record, agents bool) error {
 	if !agents {
 		return l.servers.Check(l.ctx, l.archive, c)
@@ -194,7 +193,7 @@ func (l *loading) hadConfig(t replace.Target, record wanted.Record) bool {
 			return true
 		}
 	}
-	found, _ := history.Client{Coordinator: c, Network: l.network()}.Find(l.ctx, t.Name) // without versions, it has not
+	found, _ := history.Client{Coordinator: c, Network: l.network()}.Find(l.ctx, t.Name) // without versions, the answer is no
 	return slices.ContainsFunc(found.Entries(), func(e versions.Entry) bool { return replace.Same(e.State.Config, t.Restart) })
 }
 

@@ -16,7 +16,6 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
-// membersOptions are the options of "cluster members".
 type membersOptions struct {
 	location
 	format command.Format
@@ -63,14 +62,14 @@ func (r *run) remove(o *changeOptions) error {
 	return nil
 }
 
-// after returns a run for the cluster as it is once some members are added and removed.
+// after returns a copy of the run whose list of members reflects the change.
 func (r *run) after(add, remove []ensemble.Slot) *run {
 	next := *r
 	next.cluster.Slots = without(slices.Concat(r.cluster.Slots, add), remove)
 	return &next
 }
 
-// change adds and removes members, and waits for some seconds until the ensemble has followed.
+// change adds and removes members, and waits up to the given seconds until the ensemble has followed.
 func (r *run) change(add, remove []ensemble.Slot, seconds int) error {
 	if err := r.serving().Change(r.ctx, add, remove); err != nil {
 		return err
@@ -104,7 +103,6 @@ func without(slots, remove []ensemble.Slot) []ensemble.Slot {
 	return left
 }
 
-// votersOptions are the options of "cluster voters".
 type votersOptions struct {
 	location
 	number int // the argument
@@ -125,11 +123,10 @@ func (r *run) voters(o *votersOptions) error {
 	return err
 }
 
-// recoverOptions are the options of "cluster recover".
 type recoverOptions struct {
 	location
 	addresses string          // the text of --destroyed
-	destroyed []ensemble.Slot // the members that it names
+	destroyed []ensemble.Slot // the members in --destroyed
 }
 
 func (o *recoverOptions) flags() []cli.Flag {

@@ -13,8 +13,8 @@ import (
 	"github.com/jubatus/jubatus-go/learner/backup"
 )
 
-// migrate adds the clusters in a backup of ZooKeeper to the models of "jubatus up", whose other models, machines
-// and tokens stay. gateway is the port of this machine's gateway.
+// migrate adds the clusters in a backup of ZooKeeper to the models of "jubatus up". Existing models, machines and
+// tokens are kept. gateway is the port of this machine's gateway.
 func (r *run) migrate(a *backup.Archive, deployments map[backup.Cluster]backup.Deployment, gateway int, o *restoreOptions) error {
 	if o.noModels {
 		return errors.New("--no_models does not apply to a backup of ZooKeeper: these machines have none of its models on their disks")

@@ -16,7 +16,7 @@ import (
 
 // This file decides what becomes of the clusters in a backup of ZooKeeper.
 
-// destination is the cluster of "jubatus up" to which they move.
+// destination is the cluster of "jubatus up" to which the clusters of a backup move.
 type destination struct {
 	record   wanted.Record
 	machines []wanted.Machine
@@ -32,13 +32,13 @@ func (d destination) uses(name string) bool {
 // migration is what a restore does with each cluster.
 type migration struct {
 	create    map[string]wanted.Model // by name
-	replace   []backup.Cluster        // existing models, which load those of the backup
-	configure []backup.Cluster        // that have only a configuration
-	skip      []backup.Cluster        // likewise, but it would make a name ambiguous
+	replace   []backup.Cluster        // existing models, whose data the backup replaces
+	configure []backup.Cluster        // clusters that have only a configuration
+	skip      []backup.Cluster        // clusters with only a configuration, which would make a name ambiguous
 }
 
-// planMigration returns an error unless every model in the backup gets a place. With force, it may replace one
-// of the same type and name. file is for messages.
+// planMigration returns an error unless every model in the backup gets a place. With force, a model may replace
+// one of the same type and name. file is only for messages.
 func planMigration(deployments map[backup.Cluster]backup.Deployment, to destination, file string, force bool) (migration, error) {
 	plan := migration{create: map[string]wanted.Model{}}
 	var modelless []backup.Cluster

@@ -26,7 +26,7 @@ type clusterOptions interface {
 	find(c *cli.Context) (connect.Cluster, error)
 }
 
-// location has the options for the location of the cluster, and of this machine's member. The other structs embed it.
+// location has the options that locate the cluster and this machine's member. The structs of the commands embed it.
 type location struct{ coordDir, coordSlot string }
 
 func (o *location) flags() []cli.Flag {

@@ -14,8 +14,8 @@ import (
 // rebuildLimit is how long a command waits for the processes that are running to form a new ensemble.
 const rebuildLimit = 30 * time.Second
 
-// rebuild prepares the data of a new ensemble in the slot that prepare returns. If a process hosts that slot,
-// it waits for the ensemble, so that the next command sees neither the old one nor none.
+// rebuild prepares the data of a new ensemble in the slot that prepare returns. If a process hosts that slot, it
+// waits for the ensemble, so that the next command finds the new ensemble running.
 func (r *run) rebuild(prepare func() (slot string, err error)) error {
 	before := r.look()
 	slot, err := prepare()
@@ -37,8 +37,8 @@ func (r *run) rebuild(prepare func() (slot string, err error)) error {
 	return err
 }
 
-// rebuilt reports whether an ensemble serves that no slot had before, with a member in each of its slots
-// that had a process then. Members may have to wait for an absent slot before they vote.
+// rebuilt reports whether a new ensemble serves, and has a member in each of its slots that had a process before.
+// The members must also vote, unless a wanted slot is absent, for which they may have to wait.
 func rebuilt(before, now *ensemble.Survey) bool {
 	e := now.Ensemble
 	if e == nil {

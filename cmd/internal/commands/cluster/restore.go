@@ -28,7 +28,6 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/access/cert"
 )
 
-// restoreOptions are the options of "cluster restore".
 type restoreOptions struct {
 	location
 	force, noModels bool
@@ -71,7 +70,7 @@ func (r *run) ownMachine() *coordination.Machine {
 	return nil
 }
 
-// restoreFrom replaces the data of the coordination service. They already name the backup as the source of the
+// restoreFrom replaces the data of the coordination service. The new data name the backup as the source of the
 // wanted models, so agents finish the restore whatever happens to this process.
 func (r *run) restoreFrom(a *backup.Archive, o *restoreOptions) error {
 	database, err := a.ExtractDatabase()
@@ -101,7 +100,7 @@ func (r *run) restoreFrom(a *backup.Archive, o *restoreOptions) error {
 			slot, err = ensemble.Restore(r.ctx, o.config(r.cluster), database, o.force)
 		}
 		if err != nil && len(restored) > 0 {
-			_ = os.Remove(own.Sources().Path(source.File)) // the agent does it later
+			_ = os.Remove(own.Sources().Path(source.File)) // if this fails, the agent removes the file later
 		}
 		return slot, err
 	})
@@ -148,7 +147,7 @@ func (r *run) keepPresent(now *ensemble.Survey, o *restoreOptions) (present want
 		present, err = wanted.Read(ctx, c)
 		return err
 	}
-	_ = r.withCoordinator(func(c coord.Coordinator) error { // a restore also repairs a service that has failed
+	_ = r.withCoordinator(func(c coord.Coordinator) error { // errors are ignored, because a restore also repairs a failed service
 		if err := read(c); err != nil || o.noModels {
 			return err
 		}
@@ -191,7 +190,7 @@ func (r *run) addSource(a *backup.Archive, database string, source wanted.Source
 		}
 		record.KeepHistories(present)
 		configs := map[string]string{}
-		// If these machines have only lost their coordination service, their servers have later models.
+		// If this cluster has only lost its coordination service, its servers have newer models than the backup.
 		repair := record.Authority == r.cluster.TLS.Cluster() && now.Ensemble == nil && !o.force
 		for _, c := range a.Clusters() {
 			if key := record.Cluster(c.Type, c.Name); record.Has(c.Type, key) && !repair && !o.noModels {
@@ -214,7 +213,7 @@ func (r *run) addSource(a *backup.Archive, database string, source wanted.Source
 	return restored, err
 }
 
-// awaitRestored waits for some seconds until some models answer.
+// awaitRestored waits up to the given seconds until the models answer.
 func (r *run) awaitRestored(models map[string]wanted.Model, seconds int) error {
 	if len(models) == 0 {
 		return nil

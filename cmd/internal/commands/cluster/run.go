@@ -82,7 +82,7 @@ func (r *run) withCoordinator(f func(c coord.Coordinator) error) error {
 
 func (r *run) look() *ensemble.Survey { return r.cluster.Look(r.ctx) }
 
-// serving is like look, but waits while the members elect a leader.
+// serving surveys the ensemble like look, but waits while the members elect a leader.
 func (r *run) serving() *ensemble.Survey {
 	deadline := time.Now().Add(electionLimit)
 	for {
@@ -94,7 +94,7 @@ func (r *run) serving() *ensemble.Survey {
 	}
 }
 
-// waiting returns a context that ends after the seconds of --wait, but leaves enough for one look.
+// waiting returns a context that ends after the seconds of --wait, but lasts long enough for one poll.
 func (r *run) waiting(seconds int) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(r.ctx, time.Duration(max(seconds, 1))*time.Second)
 }

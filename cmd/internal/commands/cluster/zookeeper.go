@@ -27,8 +27,8 @@ func (r *run) backUpZooKeeper(path string, o *backupOptions) error {
 	})
 }
 
-// exportConfigs writes a database with the configurations of the named clusters, or of all, for processes
-// that their user starts with --cluster.
+// exportConfigs writes a database with the configurations of the named clusters, or of all, for processes that are
+// started by hand with --cluster.
 func (r *run) exportConfigs(c coord.Coordinator, named []backup.Cluster, path string) error {
 	configs, err := coord.ListConfigs(r.ctx, c)
 	if err != nil {

@@ -43,7 +43,7 @@ var shells = map[string]func([]entry) string{"bash": bash, "zsh": zsh, "fish": f
 type entry struct {
 	name     string // including the parent's, as in "cluster add"
 	about    string
-	program  bool // can also be called without "jubatus"
+	program  bool // whether it can also be called without "jubatus"
 	commands []string
 	options  []option
 }
@@ -63,7 +63,8 @@ func collect(commands []*cli.Command, usage func(name string) string) []entry {
 		if text == "" {
 			top.options = flags(c.Flags)
 		}
-		if values := strings.Split(c.ArgsUsage, "|"); len(values) > 1 && c.ArgsUsage == strings.ToLower(c.ArgsUsage) { // not placeholders
+		// A list of literal values, not of placeholders.
+		if values := strings.Split(c.ArgsUsage, "|"); len(values) > 1 && c.ArgsUsage == strings.ToLower(c.ArgsUsage) {
 			top.commands = values
 		}
 		for _, sub := range c.Subcommands {

@@ -15,7 +15,7 @@ import (
 // dataset is data for training and other data for tests.
 type dataset struct {
 	name        string
-	rounds      int // of training with all data, each followed by a MIX
+	rounds      int // how often all data are trained, each time followed by a MIX
 	train, test []client.Example
 }
 

@@ -64,7 +64,6 @@ func action(c *cli.Context, _ []string) error {
 	return err
 }
 
-// run runs the demonstration.
 func run(ctx context.Context, out io.Writer, keep bool) (err error) {
 	dir, err := os.MkdirTemp("", "jubatus-demo-")
 	if err != nil {

@@ -19,7 +19,7 @@ import (
 // This file destroys the node of etcd's leader with its disk while a client sends updates, and checks that none is lost.
 
 const (
-	updatesPerPhase = 50 // before the kill, and after the election
+	updatesPerPhase = 50 // updates before the kill, and again after the election
 	updatePause     = 10 * time.Millisecond
 )
 
@@ -28,7 +28,7 @@ type counter struct {
 	count atomic.Int64 // the length of acknowledged
 
 	mu           sync.Mutex
-	acknowledged []string // labels
+	acknowledged []string // the labels of the acknowledged updates
 	failed       int
 }
 
@@ -111,7 +111,7 @@ func (t *trainer) failover(ctx context.Context, f *fleet) error {
 	return nil
 }
 
-// killLeader runs a client before, while and after it destroys the leader's node, which it returns.
+// killLeader destroys the node of etcd's leader while a client keeps sending updates. It returns that node.
 func (t *trainer) killLeader(ctx context.Context, f *fleet, c *counter) (*node, error) {
 	var sending sync.WaitGroup
 	defer sending.Wait()
@@ -126,7 +126,7 @@ func (t *trainer) killLeader(ctx context.Context, f *fleet, c *counter) (*node, 
 		return nil, err
 	}
 
-	// The proxies may have sent all updates to another server, so give this one some that no other has learned.
+	// The proxies may have sent all updates to other servers, so the victim gets some directly, which only it has learned.
 	for i := range updatesPerPhase {
 		c.send(ctx, t.servers[slices.Index(f.nodes, victim)], fmt.Sprint("direct update ", i+1))
 	}

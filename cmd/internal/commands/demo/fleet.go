@@ -24,14 +24,14 @@ import (
 
 const host = "127.0.0.1"
 
-// showOptions are those of the servers during the demonstration. They mix only on request, which makes the
-// effect visible. Their sessions are short, because a restarted server waits until its earlier one has expired.
+// showOptions are the servers' options during the demonstration. They mix only on request, which makes the effect
+// visible. Their sessions are short, because a restarted server waits until its earlier session has expired.
 var showOptions = []string{"--interval_sec", "0", "--interval_count", "0", "--zookeeper_timeout", "4"}
 
 // fleet contains the processes of a cluster, which run this program.
 type fleet struct {
 	dir     string
-	self    string // the program
+	self    string // the path of this program
 	slots   []ensemble.Slot
 	nodes   []*node
 	proxies []*node // one for each node, in the same order
@@ -180,7 +180,7 @@ func (f *fleet) share(ctx context.Context) error {
 	return nil
 }
 
-// started returns the nodes and the proxies, as far as they should run.
+// started returns the nodes and proxies that should be running.
 func (f *fleet) started() (nodes []*node) {
 	for _, n := range slices.Concat(f.nodes, f.proxies) {
 		if n.process != nil {
@@ -283,7 +283,7 @@ func (f *fleet) pids() []string {
 	return pids
 }
 
-// The demo's ports are below the ephemeral ones, so that no outgoing connection takes that of a killed node.
+// The demo's ports are below the ephemeral ones, so that no outgoing connection takes the port of a killed node.
 const minPort, maxPort = 6700, 9000
 
 // freePorts returns the first of n consecutive free ports.

@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// process is a server or a proxy. It leads a session, which also has its etcd member.
+// process is a server or a proxy. It leads a Unix session, which also contains its etcd member.
 type process struct {
 	*exec.Cmd
 	log  string
@@ -74,9 +74,9 @@ func (p *process) kill() (pids []string, err error) {
 	return pids, err
 }
 
-// processIDs returns a list that includes the ids of all processes.
+// processIDs returns the ids of all processes, possibly among other names.
 func processIDs() (ids []string, err error) {
-	entries, _ := os.ReadDir("/proc") // macOS has none, and containers may have no ps
+	entries, _ := os.ReadDir("/proc") // macOS has no /proc, and containers may have no ps
 	for _, e := range entries {
 		ids = append(ids, e.Name())
 	}

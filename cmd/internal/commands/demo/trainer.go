@@ -96,8 +96,7 @@ func (t *trainer) run(ctx context.Context, d *dataset) error {
 	return nil
 }
 
-// stream lets servers that have just been started learn from the beginning, over some
-// seconds, so that their page shows how they learn and share.
+// stream trains newly started servers from scratch over several seconds, so that their web page shows them learning and mixing.
 func (t *trainer) stream(ctx context.Context) error {
 	classifier := t.proxy.Classifier(name)
 	if err := classifier.Clear(ctx); err != nil {
@@ -170,7 +169,7 @@ func modelVersion(ctx context.Context, server *client.Client) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	for _, s := range status { // of the only server
+	for _, s := range status { // the map has only this server
 		if version, ok := s["model_version"]; ok {
 			return version, nil
 		}

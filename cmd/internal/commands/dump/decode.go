@@ -10,7 +10,7 @@ import (
 
 func float(d *mpack.Decoder) number { return number(d.Float64()) }
 
-// wrapped reads an array with these fields.
+// wrapped returns a reader for an array with the given fields.
 func wrapped(fields ...any) func(*mpack.Decoder) {
 	return func(d *mpack.Decoder) { d.Fields(fields...) }
 }
@@ -52,7 +52,7 @@ func (m *numbered[T]) readNames(d *mpack.Decoder) {
 	}))
 }
 
-// byName returns the matrix, or makes d fail. merge combines a cell's value so far with its next one.
+// byName returns the matrix with named columns, or makes d fail. merge combines two values for the same cell.
 func (m *numbered[T]) byName(d *mpack.Decoder, merge func(a, b T) T) matrix[T] {
 	result := matrix[T]{}
 	for _, c := range m.cells {

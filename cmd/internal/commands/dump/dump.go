@@ -53,7 +53,7 @@ func readInput(name string) (f *modelfile.File, err error) {
 	return f, err
 }
 
-// write prints a model, and a warning if it leaves something out. It prints nothing of a damaged one.
+// write prints a model, and a warning if it leaves something out. It prints no part of a damaged model.
 func write(f *modelfile.File, stdout, stderr io.Writer) error {
 	result, omitted, err := convert(f)
 	if err != nil {
@@ -96,7 +96,7 @@ func convert(f *modelfile.File) (result object, omitted string, err error) {
 	return nil, "", fmt.Errorf("type %.100q is not supported for dump", typ)
 }
 
-// isNew reports whether the original lacks a method of edition 1.
+// isNew reports whether a method of edition 1 does not exist in the original Jubatus.
 func isNew(typ, method string) bool {
 	searches := typ == "nearest_neighbor" || typ == "recommender"
 	return method == "adaptive" || method == "tails" || searches && slices.Contains([]string{"items", "euclid", "cosine"}, method)

@@ -12,7 +12,7 @@ import (
 
 // layout is how the model of a method is printed.
 type layout struct {
-	key     string // of the engine's part
+	key     string // the JSON key of the engine's part
 	engine  func(d *mpack.Decoder) object
 	omitted string
 }
@@ -46,7 +46,7 @@ func (l layout) read(d *mpack.Decoder) object {
 	return object{l.key: l.engine(d), "weights": converter(d)}
 }
 
-// beginPair reads the beginning of an array of two elements, which an unlearner may precede.
+// beginPair reads the header of an array of two elements. The state of an unlearner may precede them.
 func beginPair(d *mpack.Decoder) {
 	switch d.Array() {
 	case 2:
@@ -72,7 +72,7 @@ func regression(d *mpack.Decoder) object {
 	return object{"storage": linear(d)}
 }
 
-// weight is that of a feature for a label, with its variance and an unused number.
+// weight is a feature's weight for a label, with its variance and an unused number.
 type weight struct {
 	V1 number `json:"v1"`
 	V2 number `json:"v2"`
@@ -111,7 +111,7 @@ func recommender(d *mpack.Decoder) object {
 	return object{"original": object{"inv": rows.byName(d, last)}, "storage": object{"inv": index.byName(d, last)}}
 }
 
-// lof returns the reader of an anomaly model with some kind of rows.
+// lof returns the reader of an anomaly model, given the reader of its rows.
 func lof(rows func(*mpack.Decoder) object) func(*mpack.Decoder) object {
 	return func(d *mpack.Decoder) object {
 		densities := object{}

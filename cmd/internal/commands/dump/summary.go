@@ -36,7 +36,7 @@ var contents = map[string]string{
 	"weight":           "the document frequencies",
 }
 
-// beyondLinear describes what a weighted engine has besides these weights.
+// beyondLinear describes what a weighted engine has besides its linear weights.
 const beyondLinear = "the scaling of the features, and the network and other models whose answers are blended with the linear one"
 
 // weighted is an engine with a linear model.
@@ -44,8 +44,8 @@ type weighted interface {
 	LinearWeights(yield func(feature, label string, weight float64))
 }
 
-// summarize returns the configuration, columns, labels and linear weights of a model, as far as it has them.
-// The last two are where scripts for the original look for them.
+// summarize returns the configuration, columns, labels and linear weights of a model, where it has them. Labels
+// and weights are under the same keys as in the original's output, for existing scripts.
 func summarize(system modelfile.System, cfg *config.Value, model *mpack.Reader) (result object, omitted string, err error) {
 	e, err := load(system.Type, cfg, model)
 	if err != nil {

@@ -21,7 +21,7 @@ var errTable = errors.New("the columns of its table have different numbers of ro
 type tableColumn struct {
 	Type   string `json:"type"`
 	Bits   uint32 `json:"bit_vector_length"`
-	values []any  // of all rows
+	values []any  // the values of all rows
 }
 
 // width returns the number of values in each row.

@@ -9,10 +9,9 @@ import (
 	"unicode/utf8"
 )
 
-// object is a JSON object.
 type object = map[string]any
 
-// number is a float64 that JSON parsers read as one even if it is whole. It is null if it is not finite.
+// number is a float64 that is written so that JSON parsers read a float, even if it is whole. It is null if it is not finite.
 type number float64
 
 // MarshalJSON implements json.Marshaler.
@@ -27,7 +26,7 @@ func (n number) MarshalJSON() ([]byte, error) {
 	return text, nil
 }
 
-// name writes the bytes that are not UTF-8 as \xNN. JSON would replace all by one character, and so merge different keys.
+// name escapes invalid UTF-8 bytes as \xNN. JSON would replace them all by the same character, and so merge different keys.
 func name(text string) string {
 	if utf8.ValidString(text) {
 		return text

@@ -13,7 +13,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/programs"
 )
 
-// CheckpointCommand returns the command with which a server writes a checkpoint in another process.
+// CheckpointCommand returns the command with which a server writes a checkpoint in a child process.
 func CheckpointCommand() *cli.Command {
 	return command.New(command.Spec{
 		Name:       programs.CheckpointCommand,
@@ -40,12 +40,11 @@ func CheckpointCommand() *cli.Command {
 // seventieth, so a busy machine would postpone checkpoints, and the commands that wait for them, by minutes.
 const niceness = 5
 
-// yield lowers the priority of this process, and makes it the first to end
-// when there is not enough memory. On Linux, each thread has a priority, which those that it
-// starts inherit.
+// yield lowers the priority of this process, and makes it the first to end when there is not enough memory. On
+// Linux, each thread has a priority, which new threads inherit.
 func yield() {
 	os.WriteFile("/proc/self/oom_score_adj", []byte("1000"), 0) //nolint:errcheck // not possible everywhere
-	for range 2 {                                               // other threads may have started some meanwhile
+	for range 2 {                                               // twice, because new threads may have started during the first pass
 		threads, err := os.ReadDir("/proc/self/task")
 		if err != nil {
 			unix.Setpriority(unix.PRIO_PROCESS, 0, niceness) //nolint:errcheck // not possible everywhere

@@ -19,11 +19,11 @@ import (
 	"github.com/jubatus/jubatus-go/learner/disk/saves"
 )
 
-// attempts is how often a copy is begun without a new checkpoint in between.
+// attempts is how often a copy is tried if the server deletes its checkpoint meanwhile.
 const attempts = 3
 
-// copyState writes everything before a point to a new state directory, or the model that results
-// from it to a model file. If resume is not zero, that includes everything from there on.
+// copyState writes everything before a point to a new state directory, or the model that results from it to a
+// model file. If resume is not zero, the records from resume on are included as well.
 func copyState(ctx context.Context, out, warnings io.Writer, dir, to string, until, resume point) error {
 	for i, latest := 1, uint64(0); ; i++ {
 		s, err := open(dir)
@@ -122,7 +122,7 @@ func (s *state) copyFrom(checkpoints []checkpoint.Info, to string, until, resume
 	for _, c := range checkpoints {
 		size += c.Size
 	}
-	if err := saves.CheckSpace(to, size); err != nil { // the server needs some, too
+	if err := saves.CheckSpace(to, size); err != nil { // leaves space for the running server, too
 		return "", err
 	}
 	var copied []uint64
@@ -141,7 +141,7 @@ func (s *state) copyFrom(checkpoints []checkpoint.Info, to string, until, resume
 	if err := l.Err(); err != nil { // the disk is full
 		return "", errors.Join(err, l.Close())
 	}
-	var stopped, omitted uint64 // the first record that was left out, and their number
+	var stopped, omitted uint64 // the first record that was left out, and how many were
 	resumed := false
 	end, err := s.read(copied[0], func(r *record) error {
 		if stopped == 0 && until.reached(r) {

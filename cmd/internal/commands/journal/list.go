@@ -26,7 +26,7 @@ type lister struct {
 	json        bool
 	service     *service.Service
 	from, until point
-	method      string // empty: all
+	method      string // only this method is listed; empty lists all
 }
 
 // defaultWidth is the length of lines if the output is not a terminal.
@@ -46,7 +46,7 @@ func (l *lister) list(s *state) error {
 			return nil
 		case r.Method == "": // the end of a call that was recorded in parts
 			return nil
-		case (durable.IsMix(r.Method) || r.Method == positions.Set.Name) && l.method == "": // not what clients have done
+		case (durable.IsMix(r.Method) || r.Method == positions.Set.Name) && l.method == "": // these records are not calls of clients
 			return nil
 		}
 		if l.json {

@@ -19,7 +19,6 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engines"
 )
 
-// extension is that of model files.
 const extension = ".jubatus"
 
 // newStore returns the store of a state directory, as a server with the given id has it.

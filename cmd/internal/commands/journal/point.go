@@ -11,13 +11,12 @@ import (
 
 // point is a point in a journal: before a record, or before everything from a time on.
 type point struct {
-	number uint64 // 0: it is a time
+	number uint64 // the record's number; 0 if the point is a time
 	time   time.Time
 }
 
 func (p point) zero() bool { return p == point{} }
 
-// timeFormat is how times are printed.
 const timeFormat = "2006-01-02 15:04:05.000"
 
 // parsePoint reads a point, which may be empty.
@@ -42,8 +41,7 @@ func (p point) reached(r *record) bool {
 	return !p.zero() && !r.time.Before(p.time)
 }
 
-// after reports whether the point is after a checkpoint, or the same: whether this only has
-// records before the point.
+// after reports whether a checkpoint contains only records from before the point.
 func (p point) after(c *checkpoint.Info) bool {
 	if p.number > 0 {
 		return c.Next <= p.number

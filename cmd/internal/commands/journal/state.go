@@ -19,13 +19,13 @@ type state struct {
 	dir         string
 	journal     *journal.View
 	checkpoints []checkpoint.Info // the oldest first; there is at least one
-	damaged     []error           // about others
+	damaged     []error           // the errors of the checkpoints that cannot be read
 	service     *service.Service
 }
 
 // open opens a state directory. The journal must be closed.
 func open(dir string) (*state, error) {
-	// The server deletes checkpoints before the records after them, so the journal comes first.
+	// The server deletes checkpoints before the records after them, so the journal is opened first.
 	view, err := journal.Look(dir)
 	if err != nil {
 		return nil, err
@@ -74,7 +74,6 @@ func (s *state) findCheckpoints() error {
 
 func (s *state) last() *checkpoint.Info { return &s.checkpoints[len(s.checkpoints)-1] }
 
-// record is a record of the journal.
 type record struct {
 	number  uint64
 	time    time.Time
@@ -82,14 +81,14 @@ type record struct {
 	engine.Change
 }
 
-// load is the method of the records that stand for models that were loaded. These are not in
-// the journal, but leave a gap in front of a checkpoint. After disk errors, there is one, too.
+// load is the method of a synthetic record for a loaded model. A load is not in the journal, but leaves a gap in
+// the numbers before a checkpoint. A disk error leaves such a gap, too.
 const load = "load"
 
 // errDone ends reading early. It is no failure.
 var errDone = errors.New("done")
 
-// read calls do for all records from a number on, until that returns an error.
+// read calls do for each record, starting at the number from, until do returns an error.
 func (s *state) read(from uint64, do func(*record) error) (journal.End, error) {
 	for {
 		end, err := s.journal.Read(from, func(number uint64, content []byte, _ journal.Progress) error {

@@ -34,7 +34,7 @@ type saved struct {
 // recordsRange describes the records after the oldest checkpoint.
 type recordsRange struct {
 	Count      int       `json:"count"`
-	First      uint64    `json:"first"` // 0 if there are none, like the next
+	First      uint64    `json:"first"` // 0 if there are no records, as is Last
 	Last       uint64    `json:"last"`
 	Begin      time.Time `json:"begin"`
 	End        time.Time `json:"end"`
@@ -69,7 +69,7 @@ func (s *state) check() (*summary, error) {
 	for _, c := range s.checkpoints {
 		if err := checkpoint.Check(s.dir, c.Next); err != nil {
 			if _, deleted := checkpoint.Describe(s.dir, c.Next); errors.Is(deleted, fs.ErrNotExist) {
-				continue // by the server
+				continue // the server has deleted the checkpoint meanwhile
 			}
 			damage = append(damage, err)
 		}

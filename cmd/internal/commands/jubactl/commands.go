@@ -16,8 +16,8 @@ import (
 
 // command is a value of --cmd.
 type command struct {
-	cluster bool // requires the program, type and name of a cluster
-	listing bool // supports --format
+	cluster bool // whether it requires the program, type and name of a cluster
+	listing bool // whether it supports --format
 	noAgent int  // exit code if there is no agent or server for it
 
 	do func(ctx context.Context, r *run, c *control.Control) error
@@ -37,7 +37,7 @@ var commands = map[string]command{
 	}},
 	"status":  {cluster: true, listing: true, do: status},
 	"list":    {listing: true, do: list},
-	"members": {listing: true}, // see members
+	"members": {listing: true}, // executed by run.members
 }
 
 // execute connects to the cluster and executes a command there.

@@ -13,7 +13,6 @@ import (
 	"github.com/jubatus/jubatus-go/internal/activity"
 )
 
-// maxLine is the maximum length of a line in a listing.
 const maxLine = 1000
 
 // print writes a listing as JSON or as text.
@@ -81,7 +80,7 @@ func listText(all []control.Count) string {
 // slot describes a member of the ensemble.
 type slot struct {
 	Slot    string            `json:"slot"`
-	Host    *ensemble.Process `json:"host"` // null if there is none or if it runs another etcd
+	Host    *ensemble.Process `json:"host"` // null if no process hosts the member, or if the process runs another etcd
 	Leader  bool              `json:"leader"`
 	Learner bool              `json:"learner,omitempty"`
 	Version string            `json:"version"`

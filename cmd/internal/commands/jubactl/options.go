@@ -13,7 +13,6 @@ const (
 	formatJSON = "json"
 )
 
-// settings are the values of the options.
 type settings struct {
 	command, server, name, typ, id *string
 	zookeeper, cluster, tls        *string

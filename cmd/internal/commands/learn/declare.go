@@ -30,7 +30,7 @@ func (r *run) openFrom() (*estimator.Model, error) {
 	return m, nil
 }
 
-// ignoreLearned is like ignore for those names of --ignore that are the model's inputs. The file need not have these columns.
+// ignoreLearned applies ignore to the columns of --ignore that are inputs of the model. The file need not have these columns.
 func (r *run) ignoreLearned(ctx context.Context, m *estimator.Model) (*estimator.Model, error) {
 	keys := r.known.Inputs(r.Ignore)
 	if !m.Remote {
@@ -39,7 +39,7 @@ func (r *run) ignoreLearned(ctx context.Context, m *estimator.Model) (*estimator
 	return r.ignore(ctx, m, keys)
 }
 
-// ignore returns a model on whose answers some columns have no effect, in place of one that has not learned any rows of this run.
+// ignore replaces m by a model whose answers do not depend on the given columns. m must not have learned any rows of this run.
 func (r *run) ignore(ctx context.Context, m *estimator.Model, keys []string) (*estimator.Model, error) {
 	if m.Remote {
 		return m, r.checkIgnored(keys)
@@ -65,8 +65,8 @@ func (r *run) ignore(ctx context.Context, m *estimator.Model, keys []string) (*e
 	return next, err
 }
 
-// checkIgnored fails if a server would continue to use one of some columns that are left out. The key of a join is left out
-// without the user's request.
+// checkIgnored fails if a server would still use one of the ignored columns. The key of a join is ignored even if
+// the user has not asked for that.
 func (r *run) checkIgnored(keys []string) error {
 	inputs := slices.DeleteFunc(r.known.Inputs(keys), func(key string) bool { return key == r.join.On.Event })
 	if len(inputs) == 0 {

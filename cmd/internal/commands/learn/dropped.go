@@ -22,7 +22,7 @@ func statusOf(ctx context.Context, model client.Recommender) serverStatus {
 	return status
 }
 
-// droppedUsers returns a warning if a recommender has dropped users between two moments. All its servers drop the same ones.
+// droppedUsers returns a warning if a recommender has evicted users between two statuses. All its servers evict the same users.
 func droppedUsers(before, after serverStatus) (warnings []string) {
 	const key = "dropped_users"
 	most := 0
@@ -41,7 +41,7 @@ func droppedUsers(before, after serverStatus) (warnings []string) {
 		"To keep more, raise the server's --max_model and --memory", display.Count(most))}
 }
 
-// droppedPoints returns a warning if an anomaly detector has not followed all series.
+// droppedPoints returns a warning if an anomaly detector could not track all series.
 func droppedPoints(ctx context.Context, model *estimator.Model) (warnings []string) {
 	status, err := model.DetectorStatus(ctx)
 	if err != nil || status.DroppedPoints == 0 {

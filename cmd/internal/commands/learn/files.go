@@ -22,7 +22,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/client/gateways"
 )
 
-// The files of a run are its prefix with these extensions.
+// A run's output files are named by its prefix and these extensions.
 const (
 	configFile = ".json"
 	modelFile  = ".jubatus"
@@ -47,15 +47,15 @@ func (r *run) checkFiles() error {
 	return r.checkEachFile()
 }
 
-// checkEachFile is checkFiles without regard to other runs.
+// checkEachFile is checkFiles without the lock against concurrent runs.
 func (r *run) checkEachFile() error {
 	for _, kind := range []string{modelFile, configFile, curveFile} {
 		path := filepath.Clean(r.prefix + kind)
 		switch ours, err := r.ours(kind); {
-		case r.addr != "" && kind != curveFile: // the server keeps these
+		case r.addr != "" && kind != curveFile: // with --server, only the curve is written locally
 		case slices.ContainsFunc(r.files, func(file string) bool { return path == filepath.Clean(file) }) || path == filepath.Clean(r.test) || path == filepath.Clean(r.join.Outcomes):
 			return fmt.Errorf("%s would be replaced, which is to be read. --out sets another name", path)
-		case path == filepath.Clean(r.config): // remains the same
+		case path == filepath.Clean(r.config): // the user's configuration is not rewritten
 		case err != nil:
 			return err
 		case !ours && !r.force:
@@ -73,7 +73,7 @@ func prefix(file string) string {
 	case file == "-" || strings.Trim(name, "./") == "" || strings.Contains(name, "*") || name == "_SUCCESS":
 		return "model"
 	case filepath.Base(file) == name+configFile:
-		return name + "-model" // the input is not the configuration
+		return name + "-model" // so that the configuration does not overwrite the input
 	default:
 		return name
 	}
@@ -92,15 +92,15 @@ func (r *run) ours(kind string) (bool, error) {
 	}
 	model, err := modelfile.Read(r.prefix + modelFile)
 	if err != nil || !isOwnID(model.System.ID) {
-		return false, nil // whatever is wrong with it
+		return false, nil // an unreadable file counts as someone else's
 	}
 	return kind == modelFile || model.System.Config == string(text), nil
 }
 
-// isOwnID reports whether this command has written a model file with an id.
+// isOwnID reports whether the id in a model file shows that this command wrote the file.
 func isOwnID(id string) bool { return strings.HasPrefix(id+" ", modelID+" ") }
 
-// idOf returns the id of a model's file, which says how good the model is. The page of a server shows that.
+// idOf returns the id for a model's file. The id includes the model's quality, which a server's web page then shows.
 func idOf(t *training.Candidate) string {
 	if t.Learned == nil {
 		return modelID
@@ -116,7 +116,7 @@ func idOf(t *training.Candidate) string {
 	return fmt.Sprintf("%s %s=%.4g baseline=%.4g learned=%d tested=%d", modelID, figure, model.Main, baseline.Main, t.Learned.Rows, tested)
 }
 
-// next shows the files and the commands to go on with.
+// next prints the files that were written, and the commands that use them.
 func (r *run) next(w io.Writer, p *report.Report, best *training.Candidate) {
 	what := map[string]string{modelFile: "the model", configFile: "its configuration", curveFile: "the learning curve"}
 	if best.Method != "" {

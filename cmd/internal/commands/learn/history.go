@@ -5,7 +5,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/training/examples"
 )
 
-// checkHistory returns an error if --history names a column for which the model would keep none.
+// checkHistory returns an error if --history is given, but the model cannot keep a history.
 func (r *run) checkHistory() error {
 	return r.known.CheckHistory(r.History, r.Undeclared || r.addr != "")
 }
@@ -13,7 +13,7 @@ func (r *run) checkHistory() error {
 // hasHistory reports whether the model keeps the history of any ids.
 func (r *run) hasHistory() bool { return len(r.History) > 0 || r.known.HasHistory() }
 
-// arrange takes the rows of the test, and puts the others in the order in which they are learned.
+// arrange holds out the test rows, and puts the other rows in training order.
 func (r *run) arrange(t *table.Table) (examples.Order, error) {
 	if r.hasHistory() && !r.keepOrder {
 		if err := r.Rows.CheckEventOrder(); err != nil {
@@ -21,7 +21,7 @@ func (r *run) arrange(t *table.Table) (examples.Order, error) {
 		}
 	}
 
-	// Whether all rows of a pipe arrive in time for a server is chance.
+	// Rows from a pipe to a server are not shuffled, because chance decides whether all of them arrive in time.
 	pipeToServer := t.Pipe() && r.addr != ""
 	prefersRandomOrder := r.known.Edition >= 3 || r.compare
 	shuffles := prefersRandomOrder && !pipeToServer

@@ -35,7 +35,7 @@ func (r *run) checkLabelNA() error {
 	return fmt.Errorf("%s: NA in the column %.40q may be a label or a missing value. %s", r.Rows.Name, r.Rows.Names()[r.Rows.Label], adviceForNA)
 }
 
-// canKeepLabelNA reports whether the rows can be read again, and have a format with null, in which NA need not be a missing value.
+// canKeepLabelNA reports whether the input can be read again with NA as a label. Its format must have a null of its own.
 func (r *run) canKeepLabelNA() bool {
 	rereadable := r.topic == nil && r.outcomes == nil && r.file != "-" && !r.Rows.Pipe()
 	return rereadable && (r.Rows.Format() == dataset.JSON || r.Rows.Format() == dataset.Parquet)

@@ -39,7 +39,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/disk/newmodel"
 )
 
-// Command returns the command. called returns how to call another one.
+// Command returns the command. called returns the command line that runs another command.
 func Command(called func(name string) string) *cli.Command {
 	return command.New(command.Spec{
 		Name:      "learn",
@@ -117,11 +117,11 @@ If the labels come later or never, --outcomes joins them from another topic or f
 type run struct {
 	examples.Choices
 	files              []string
-	file               string       // their name in messages
-	topic              *kafka.Topic // instead of the files; may be nil
+	file               string       // the name of the input in messages
+	topic              *kafka.Topic // the input if it is a topic; otherwise nil
 	test, config, from string
-	addr, name         string // of a server or a cluster
-	prefix             string // of the files to write
+	addr, name         string // the address of the server or cluster, and the model's name there
+	prefix             string // the start of the names of the output files
 	compare, force     bool
 	linear, keepOrder  bool
 	clusters           int
@@ -129,17 +129,17 @@ type run struct {
 	ratings            ratings.Columns
 	join               join.Options
 	outcomes           *join.Files // nil unless files are joined
-	withNA             columnSet   // in which the input has had NA as a missing value
+	withNA             columnSet   // the columns in which NA was read as a missing value
 	called             func(name string) string
 
 	reading context.Context // ends the input, but not the calls of a model
-	in      io.Reader       // the file -
+	in      io.Reader       // standard input, for the file name "-"
 	out     io.Writer       // for the result as text
 	diag    io.Writer       // for progress and warnings
 
 	training.Trainer
 	given []byte              // the content of --config
-	known *examples.Knowledge // of the server, the model file, or the configuration
+	known *examples.Knowledge // what the server, the model file or the configuration says about the model
 }
 
 func action(c *cli.Context, names []string, called func(string) string) error {
@@ -287,7 +287,7 @@ func (r *run) run(ctx context.Context, server connect.Server) (_ *report.Report,
 		r.input.Missing = r.known.Missing()
 	}
 	r.input.Record.Forms = r.known.Forms()
-	// The user's configuration is not replaced by one with the kinds of the columns.
+	// If the output would overwrite the user's configuration, the inferred kinds of the columns are not added to it.
 	r.Trainer = training.Trainer{Verbatim: filepath.Clean(r.config) == filepath.Clean(r.prefix+configFile),
 		KeepOrder: r.keepOrder || r.hasHistory(), Progress: display.Bars(r.diag)}
 	r.Undeclared = existing != nil || r.config != "" && (!r.known.Declarable || r.Verbatim)
@@ -384,10 +384,9 @@ const linearConfig = `{
 }
 `
 
-// maxClusters limits --clusters.
 const maxClusters = 100
 
-// configuration returns that of a single model in this process.
+// configuration returns the configuration for a single local model.
 func (r *run) configuration(typ string) []byte {
 	config, _ := docs.Starter(typ)
 	switch {
@@ -457,7 +456,7 @@ func (r *run) learn(ctx context.Context, existing *estimator.Model) (*report.Rep
 	if r.addr == "" {
 		defer best.Model.Close()
 	}
-	if err := cmp.Or(r.checkOutcomes(), r.checkLabelNA()); err != nil { // for the rows beyond those that were read ahead
+	if err := cmp.Or(r.checkOutcomes(), r.checkLabelNA()); err != nil { // checked again, for the rows after those that were read ahead
 		return nil, err
 	}
 	if p.Type == "anomaly" {
@@ -516,7 +515,7 @@ func (r *run) openTests() error {
 	}
 	tests, err := r.openTestFile(input)
 	if share, number := strconv.ParseFloat(r.test, 64); errors.Is(err, fs.ErrNotExist) && number == nil {
-		if share < 1 { // as in scikit-learn
+		if share < 1 { // a value below 1 is a fraction, as in scikit-learn
 			share *= 100
 		}
 		return fmt.Errorf("--test: there is no file %s; for a share, write %.6g%%", r.test, share)
@@ -545,7 +544,7 @@ func (r *run) candidates(ctx context.Context, existing *estimator.Model) (_ []*t
 	return []*training.Candidate{one}, err
 }
 
-// keep saves a model of this process.
+// keep saves a local model.
 func (r *run) keep(ctx context.Context, p *report.Report, t *training.Candidate) error {
 	mayNeedOptions := examples.Supervised(p.Type) || p.Type == examples.NearestNeighbor
 	if options := r.Rows.PredictOptions(); mayNeedOptions && !t.Kinds && options != "" {

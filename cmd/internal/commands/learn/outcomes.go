@@ -26,7 +26,7 @@ func outcomeFlags() []cli.Flag {
 	}
 }
 
-// parseOutcomes reads these options. The id is no feature.
+// parseOutcomes reads the options of outcomeFlags. The column that joins events and outcomes is not learned.
 func (r *run) parseOutcomes(c *cli.Context, names []string) error {
 	o := join.Options{
 		Outcomes: c.String("outcomes"), On: join.ParsePair(c.String("on")), Time: join.ParsePair(c.String("time")),
@@ -64,7 +64,7 @@ func (r *run) parseOutcomes(c *cli.Context, names []string) error {
 	return nil
 }
 
-// readOutcomes reads their file, if there is one.
+// readOutcomes reads the file with the outcomes, if there is one.
 func (r *run) readOutcomes(input dataset.Options) (err error) {
 	if r.topic != nil || r.join.Outcomes == "" {
 		return nil
@@ -95,7 +95,7 @@ func (r *run) checkOutcomes() error {
 	return r.outcomes.CheckPipes()
 }
 
-// reportOutcomes says how many events have had one.
+// reportOutcomes prints how many events have had an outcome.
 func (r *run) reportOutcomes() {
 	if r.outcomes == nil {
 		return

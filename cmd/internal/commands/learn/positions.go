@@ -20,7 +20,7 @@ import (
 
 // This file reads and stores how far a model has learned its topics.
 
-// positionsOf returns those of a model. The state is zero for the original and for push mixers, which store none.
+// positionsOf returns a model's positions in its topics. They are zero for the original and for push mixers, which store none.
 func (r *run) positionsOf(ctx context.Context, m *estimator.Model) (positions.State, error) {
 	result, err := m.Transport().Call(ctx, positions.Get.Name, mpack.AppendRaw(mpack.AppendArrayHeader(nil, 1), r.name), true)
 	if outcome.Has(err, outcome.NoMethod, outcome.ProxyNoMethod, outcome.WrongType) {
@@ -32,9 +32,9 @@ func (r *run) positionsOf(ctx context.Context, m *estimator.Model) (positions.St
 	return positions.ReadState(result)
 }
 
-// recordPositions tells a model of this process how far it has learned a topic, so that a consumer continues there once the
-// model is served. After an interruption, or with a share for testing, it has not learned all records up to any offset.
-// Its positions then stay as they are, so a consumer learns these records again.
+// recordPositions stores in a local model how far it has learned a topic, so that a consumer continues there once
+// the model is served. After an interruption, or with a share for testing, it has not learned all records up to
+// any offset. Its positions then stay as they are, so a consumer learns these records again.
 func (r *run) recordPositions(ctx context.Context, m *estimator.Model) error {
 	if r.topic == nil || r.Stopped() != nil || strings.HasSuffix(r.test, "%") {
 		return nil

@@ -157,7 +157,7 @@ func (r *run) teachRatings(ctx context.Context, p *report.Report, model *estimat
 		}
 	} else if r.test != "" {
 		columns := r.ratings
-		columns.Time = "" // a test needs no order
+		columns.Time = "" // the test rows need no order
 		tests, err := r.openRatings(columns, func(input dataset.Options, first table.Ahead) (*table.Table, error) {
 			return table.Open(r.reading, r.test, r.in, input, first, display.Bars(r.diag))
 		})

@@ -24,7 +24,7 @@ type output struct {
 
 func outputOf(extension string, content ...[]byte) output { return output{extension, content} }
 
-// save writes a model of this process, its configuration, and its learning curve if it has one.
+// save writes a local model, its configuration, and its learning curve if it has one.
 func (r *run) save(ctx context.Context, p *report.Report, t *training.Candidate) error {
 	if err := r.recordPositions(ctx, t.Model); err != nil {
 		return err
@@ -44,7 +44,8 @@ func (r *run) save(ctx context.Context, p *report.Report, t *training.Candidate)
 	})
 }
 
-// showClusters shows those of a model as it is loaded. It loads a copy, because another run may have replaced the saved file.
+// showClusters reports the clusters that a model has after loading. It loads a copy, because another run may have
+// replaced the saved file.
 func (r *run) showClusters(ctx context.Context, p *report.Report, t *training.Candidate) error {
 	f, err := files.Create(r.prefix+modelFile, files.Private)
 	if err != nil {
@@ -62,7 +63,7 @@ func (r *run) showClusters(ctx context.Context, p *report.Report, t *training.Ca
 	return p.ShowClusters(ctx, f.Name())
 }
 
-// curve returns the picture of the learning curve.
+// curve returns the image file with the learning curve.
 func (r *run) curve(p *report.Report, t *training.Candidate) output {
 	title := filepath.Base(r.file) + ": " + p.Label
 	if t.Method != "" {

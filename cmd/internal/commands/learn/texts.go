@@ -23,9 +23,9 @@ func (r *run) withTexts(input dataset.Options) dataset.Options {
 		input.Fallback = nil
 	}
 	if input.Fallback != nil {
-		input.Fallback.Lines = false // They have no labels.
+		input.Fallback.Lines = false // Plain lines of text have no labels.
 
-		// Other models would take the labels for an input.
+		// Unsupervised models would take the labels for an input.
 		input.Fallback.OnlyAdvises = !examples.Supervised(cmp.Or(r.Type, r.Server))
 	}
 	return input
@@ -34,7 +34,7 @@ func (r *run) withTexts(input dataset.Options) dataset.Options {
 // errTestHasTexts makes table.OpenAccepted read the test again.
 var errTestHasTexts = errors.New("the test has texts")
 
-// openTestFile opens the file of --test. If the learned rows are texts, it is read so whenever it looks like them.
+// openTestFile opens the file of --test. If the training input was read as texts, so is a test file that looks like texts.
 func (r *run) openTestFile(input dataset.Options) (*table.Table, error) {
 	input = r.withTexts(input)
 	accept := func(t *table.Table) error {

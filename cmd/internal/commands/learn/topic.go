@@ -58,12 +58,12 @@ type trainer struct {
 	server connect.Server
 	model  *estimator.Model
 
-	raters *ratings.Reader  // for a recommender, instead of Rows
-	rated  []ratings.Rating // for the next call
+	raters *ratings.Reader  // replaces Rows for a recommender
+	rated  []ratings.Rating // the ratings for the next call
 
 	encoded []byte // the examples for the next call
-	count   int    // of these
-	params  []byte // memory for its arguments
+	count   int    // the number of examples in encoded
+	params  []byte // a reused buffer for the call's arguments
 }
 
 // Connect implements kafka.Job.
@@ -95,8 +95,8 @@ func (t *trainer) Connect(ctx context.Context) (p kafka.Plan, err error) {
 			return p, errNoRatings
 		}
 		p.Required = []string{t.ratings.User, t.ratings.Item, t.ratings.Rating}
-		// Repeats stays false, because the model recognizes a repeated record by its source and offset, if it stores positions.
-		_, err := t.model.Recommender(t.name).RecommendFromDatum(ctx, client.Datum{}, 0) // which needs the method items
+		// Repeats stays false, because the model recognizes a resent record by its source and offset, if it stores positions.
+		_, err := t.model.Recommender(t.name).RecommendFromDatum(ctx, client.Datum{}, 0) // fails unless the recommender's method is "items"
 		return p, err
 	}
 	label, weight := t.known.Given()
@@ -159,7 +159,7 @@ func (t *trainer) Add(row dataset.Row, _ []byte) (example bool, err error) {
 		return false, nil
 	}
 	t.count++
-	t.encoded = t.model.AppendExample(t.encoded, &x) // which has no datum yet
+	t.encoded = t.model.AppendExample(t.encoded, &x) // the example's datum has not been built
 	t.encoded = t.Rows.AppendDatum(t.encoded)
 	return true, nil
 }
@@ -216,8 +216,8 @@ func (t *trainer) sendRatings(ctx context.Context, r *positions.Request) error {
 			return nil
 		}
 
-		// A user's records wait for each other. If a later one succeeded first, the model could take the next attempt of a
-		// failed one for a repetition.
+		// A user's records wait for each other. If a later one succeeded first, the model could take the retry of an
+		// earlier one for a duplicate.
 		if !p.Send(ctx, estimator.RowUpdate{Method: "update_row", Params: t.params, After: rating.User, Done: done}) {
 			break
 		}

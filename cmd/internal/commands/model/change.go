@@ -25,7 +25,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine/config"
 )
 
-// check is like configs.Check for the text of a file.
+// check is like configs.Check, but adds the name of the file to the error.
 func check(typ string, text []byte, file string) (*config.Value, error) {
 	v, err := configs.Check(typ, text)
 	if err != nil && file != "" {
@@ -41,10 +41,10 @@ func (r *run) warnOfIgnored(text []byte) {
 	}
 }
 
-// registration is how long after the start of the coordination service its machines may need to register.
+// registration is how long machines may need to register after the coordination service has started.
 const registration = 5 * time.Second
 
-// machines returns the record and the connected machines.
+// machines returns the record of wanted models, and the connected machines.
 func (r *run) machines() (wanted.Record, []wanted.Machine, error) {
 	record, err := wanted.Read(r.ctx, r.c)
 	if err != nil {
@@ -79,7 +79,6 @@ func (r *run) withServers(f func(*backup.Servers) error) error {
 	return f(s)
 }
 
-// scaleOptions are the options of "model scale".
 type scaleOptions struct {
 	commonOptions
 	servers int // the argument N
@@ -94,7 +93,7 @@ func (o *scaleOptions) parse(args []string) (err error) {
 	return nil
 }
 
-// scale also applies to the challenger, so that it can take over.
+// scale changes the number of a model's servers. The challenger gets the same number, so that it can take over.
 func (r *run) scale(o *scaleOptions) error {
 	m, err := r.findCurrent(r.args[0])
 	if err != nil {
@@ -144,7 +143,6 @@ func (r *run) awaitServers(m recorded) error {
 	return err
 }
 
-// updateOptions are the options of "model update".
 type updateOptions struct {
 	commonOptions
 	config string
@@ -228,7 +226,7 @@ func (u *update) updateConfig() error {
 		if err := u.setPolicy(); err != nil {
 			return err
 		}
-		if m.Fallback != nil { // and its servers may still reject it
+		if m.Fallback != nil { // the servers may still reject this configuration
 			return u.awaitConfig(u.before)
 		}
 		u.printf("%s has this configuration already\n", name)
@@ -254,18 +252,18 @@ func (u *update) updateConfig() error {
 		}
 	}
 	if u.options.dryRun {
-		return u.setPolicy() // which only prints it
+		return u.setPolicy() // in a dry run, this only prints the policy
 	}
 	if !kept {
 		err = u.confirm("Change the configuration?")
 	}
 	if err == nil {
-		err = u.setPolicy() // first, so that it applies to the version before the change
+		err = u.setPolicy() // first, so that the new policy applies to the version that is kept next
 	}
 	if err == nil && m.Versions.Keeps() {
-		// An update is also the repair of a model whose servers do not start.
+		// A failure to keep a version is not fatal, because an update also repairs a model whose servers do not start.
 		if _, failed := u.keepBefore(versions.Update); failed != nil {
-			if u.overtaken() { // which is why its servers do not run
+			if u.overtaken() { // another command is restarting the servers
 				return replace.ErrOvertaken
 			}
 			u.warn(failed.Error())
@@ -303,11 +301,12 @@ func (u *update) overtaken() bool {
 	return err == nil && exists && errors.Is(u.replaceConfig(&now, false), replace.ErrOvertaken)
 }
 
-// learnedWith returns the configuration of a model's data. After the restore of an earlier snapshot, that is not the stored one.
+// learnedWith returns the configuration with which the model's data were learned. It differs from the stored
+// configuration after an older snapshot was restored.
 func (u *update) learnedWith() string {
 	m := u.model
 	record, err := manifest.Store{Coordinator: u.c, Type: m.Type, Name: m.cluster}.Read(u.ctx)
-	if err != nil || record.Legacy || m.Fallback != nil { // with a fallback, servers are about to record the stored one
+	if err != nil || record.Legacy || m.Fallback != nil { // with a fallback, servers are about to adopt the stored one
 		return u.before
 	}
 	return record.Epoch.Config
@@ -356,7 +355,6 @@ func (u *update) awaitConfig(text string) error {
 
 func advice(name string) string { return "To keep a copy first: jubatus model export " + name + "\n" }
 
-// deleteOptions are the options of "model delete".
 type deleteOptions struct{ commonOptions }
 
 func (o *deleteOptions) flags() []cli.Flag { return []cli.Flag{o.waitFlag(), o.yesFlag()} }
@@ -398,7 +396,7 @@ func (r *run) deleteModel(m recorded) error {
 		}
 	}
 
-	machines, _ := wanted.MachinesByHealth(r.ctx, r.c) // the model is deleted in any case
+	machines, _ := wanted.MachinesByHealth(r.ctx, r.c) // errors do not matter: the model is already deleted
 	for _, machine := range machines {
 		if machine.Stalled && m.Machines[machine.Name] > 0 {
 			r.warn("the machine " + machine.Name + " keeps the data of " + name + ", because writes to its disk hang")

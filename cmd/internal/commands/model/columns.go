@@ -52,7 +52,7 @@ func (u *update) readColumns() (text string, columns []byte) {
 	return "", nil
 }
 
-// warnOfUnapplied names the columns that keep their declarations.
+// warnOfUnapplied warns that the model keeps its own declarations of the given columns.
 func (u *update) warnOfUnapplied(keys []string) {
 	if len(keys) > 0 {
 		u.warn(fmt.Sprintf(`the model keeps its own declarations of %s. To change one, declare it with "guessed": false. `+

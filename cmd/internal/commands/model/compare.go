@@ -24,10 +24,9 @@ import (
 	wire "github.com/jubatus/jubatus-go/rpc/wire/trial"
 )
 
-// comparison is the result of compare.
 type comparison struct {
 	paired.Verdict
-	Pending uint64 `json:"pending"` // copies that are on their way
+	Pending uint64 `json:"pending"` // copies of updates that have not reached the challenger yet
 }
 
 // comparable reports whether the models of a trial measure their answers.
@@ -36,8 +35,8 @@ func (t trial) comparable() bool { return t.Type == "classifier" || t.Type == "r
 // statusLimit is how long a server or a proxy may take to report.
 const statusLimit = 3 * time.Second
 
-// comparison compares the models of a trial. One without an active server leaves it undecided. For other types than
-// classifiers and regressions, it only counts the copies.
+// comparison compares the models of a trial. The verdict is undecided if a model has no active server. For other
+// types than classifiers and regressions, it only counts the copies.
 func (t trial) comparison() (c comparison, err error) {
 	now := paired.Trial{Regression: t.Type == "regression", Challenger: wanted.Side(t.Challenger)}
 	silent := ""
@@ -70,9 +69,9 @@ func (t trial) comparison() (c comparison, err error) {
 	return c, err
 }
 
-// tallies returns those of all proxies that have taken part in a trial, and the number of their pending copies.
+// tallies returns the tallies of all proxies that have taken part in the trial, and the number of their pending copies.
 func (t trial) tallies() (_ []paired.Tally, pending uint64, err error) {
-	statuses, err := t.proxies(t.ctx, t.Type, t.Name) // first, so that the tallies have all that is not pending
+	statuses, err := t.proxies(t.ctx, t.Type, t.Name) // read first, so that the tallies include every copy that is not pending
 	if err != nil {
 		return nil, 0, err
 	}
@@ -89,7 +88,7 @@ func (t trial) tallies() (_ []paired.Tally, pending uint64, err error) {
 		calls.Go(func() {
 			tally, err := t.tallyOf(ctx, addr)
 			if err != nil {
-				return // what it has recorded counts
+				return // the proxy's recorded tally is used instead
 			}
 			mu.Lock()
 			defer mu.Unlock()
@@ -109,7 +108,6 @@ func (t trial) tallyOf(ctx context.Context, proxy string) (tally paired.Tally, e
 	return tally, json.Unmarshal(mpack.Decode(&text).Raw(), &tally)
 }
 
-// compareOptions are the options of "model compare".
 type compareOptions struct {
 	commonOptions
 	format command.Format
@@ -150,7 +148,7 @@ func (r *run) compare(o *compareOptions) error {
 	return nil
 }
 
-// metricCells returns the cells of a model's line.
+// metricCells returns a model's row in the table of metrics.
 func metricCells(role string, f paired.Metrics) []string {
 	cells := []string{role, fmt.Sprint(f.Examples)}
 	for _, x := range []*float64{f.Accuracy, f.LogLoss, f.MAE, f.RMSE} {
@@ -161,10 +159,9 @@ func metricCells(role string, f paired.Metrics) []string {
 	return append(cells, "-", "-")[:4]
 }
 
-// shownLabels is the number of rare labels in the table.
 const shownLabels = 10
 
-// recalls returns the table of rare labels. It has those on which the models differ most.
+// recalls returns the table of the rare labels on which the two models differ most.
 func recalls(rare []paired.Recall) [][]string {
 	gap := func(r paired.Recall) uint64 { return max(r.Current, r.Challenger) - min(r.Current, r.Challenger) }
 	rare = slices.SortedStableFunc(slices.Values(rare), func(a, b paired.Recall) int { return cmp.Compare(gap(b), gap(a)) })

@@ -15,13 +15,13 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/wire/positions"
 )
 
-// This file decides which records the consumers of topics send a model after its rollback. They follow the positions in
-// the model, so the command only has to change those of the target.
+// This file decides which records the consumers of topics send a model after its rollback. Consumers follow the
+// positions stored in the model, so the command only has to change the target's positions.
 
 // positionsLimit is how long a rollback waits for the positions of a model that may be broken.
 const positionsLimit = 2 * time.Second
 
-// readPositions returns those of a server, and closes the client. Only some types of servers have any.
+// readPositions returns a server's positions in its topics, and closes the client. Only some types of servers store positions.
 func (r *run) readPositions(c *rpc.Client, limit time.Duration) (positions.Map, error) {
 	defer c.Close()
 	ctx, cancel := context.WithTimeout(r.ctx, limit)
@@ -42,10 +42,10 @@ func (r *run) readPositions(c *rpc.Client, limit time.Duration) (positions.Map, 
 // consequence is a further line for the question, or empty.
 func (r *rollback) confirmTarget(consequence string) error {
 	limit := positionsLimit
-	if r.options.skipRecords.Value { // which cannot be done without the positions
+	if r.options.skipRecords.Value { // skipping needs the positions, so wait longer for them
 		limit = listLimit
 	}
-	present, _ := r.model.positions(limit) // The model may need the rollback to start at all.
+	present, _ := r.model.positions(limit) // Errors are ignored, because a broken model may need the rollback to start at all.
 	skip, err := r.skipsRecords(present)
 	if err != nil {
 		return err

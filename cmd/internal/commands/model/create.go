@@ -26,7 +26,6 @@ import (
 // usualServers is the largest number of servers that a model gets by default.
 const usualServers = 3
 
-// createOptions are the options of "model create".
 type createOptions struct {
 	commonOptions
 	typ     string
@@ -60,7 +59,7 @@ func (o *createOptions) parse(args []string) error {
 	return cmp.Or(o.source.parse(args), err)
 }
 
-// sourceOptions say with what a new model begins.
+// sourceOptions choose the configuration or the model file with which a new model begins.
 type sourceOptions struct {
 	config string
 	from   fileList
@@ -123,7 +122,7 @@ func (r *run) create(o *createOptions) error {
 	return err
 }
 
-// available returns an error if the record has a cluster of a name.
+// available returns an error if the record already has the cluster. name is the model's name, for the message.
 func available(record wanted.Record, name, cluster string) error {
 	switch other := record.Models[cluster]; {
 	case other.Deleted:
@@ -168,7 +167,7 @@ func (r *run) add(m recorded, first *backup.Merged, check func(wanted.Record) er
 		return cmp.Or(checkRoom(*record, m.cluster, m.Servers, machines), record.CheckSource(m.Source))
 	}
 	if first != nil {
-		if err = add(&before); err == nil { // before the file is sent in vain
+		if err = add(&before); err == nil { // a trial run, so that the file is not uploaded in vain
 			m.Source, err = r.upload(before, first.Content)
 		}
 		if err == nil && m.Versions.Keeps() {

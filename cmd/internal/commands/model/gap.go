@@ -16,15 +16,13 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/service"
 )
 
-// This file finds what the current model has and its challenger lacks.
-
 // gap is what a challenger lacks.
 type gap struct {
-	rows    []string // their ids
-	allRows int      // of the current model
+	rows    []string // the ids of the missing rows
+	allRows int      // the number of rows in the current model
 	labels  []string
 
-	examples, allExamples uint64 // of the challenger and of the current model; 0 unless both count them
+	examples, allExamples uint64 // learned by the challenger and by the current model; 0 unless both count examples
 }
 
 // text returns a line for each kind of data.
@@ -67,7 +65,7 @@ func (t trial) gap() (g gap, err error) {
 }
 
 func hasMethod(typ, method string) bool {
-	table, _ := service.Lookup(typ) // of a wanted model
+	table, _ := service.Lookup(typ) // the type of a wanted model is valid
 	_, has := table.Method(method)
 	return has
 }
@@ -75,8 +73,8 @@ func hasMethod(typ, method string) bool {
 // settleLimit is how long copies of updates may take to reach the challenger.
 const settleLimit = 2 * time.Second
 
-// lacking returns the names that a method lists for the current model but not for the challenger, and the number of all.
-// Those that are added or removed meanwhile do not count.
+// lacking returns the names that a method lists for the current model but not for the challenger, and how many
+// names the current model has. Names that are added or removed meanwhile do not count.
 func (t trial) lacking(method string, read func(*mpack.Decoder) []string) (lacking []string, all int, err error) {
 	missing, err := t.serversOf(t.Type, t.Current).names(method, read)
 	if err != nil {
@@ -84,7 +82,7 @@ func (t trial) lacking(method string, read func(*mpack.Decoder) []string) (lacki
 	}
 	all = len(missing)
 	for end := time.Now().Add(settleLimit); len(missing) > 0; {
-		_, pending, _ := t.tallies() // without an answer, the next look is the last
+		_, pending, _ := t.tallies() // after an error, pending is 0, which ends the loop
 		found, err := t.serversOf(t.Type, t.Challenger).names(method, read)
 		if err != nil {
 			return nil, all, err
@@ -118,7 +116,7 @@ func (s servers) names(method string, read func(*mpack.Decoder) []string) (map[s
 	all := map[string]bool{}
 	for _, addr := range addrs {
 		c := s.network.Client(addr, listLimit)
-		result, err := c.CallArgs(s.ctx, method, "") // after a promotion, the name of a cluster can mean the other one
+		result, err := c.CallArgs(s.ctx, method, "") // no name is sent, because after a promotion it can mean the other model
 		c.Close()
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", addr, err)
@@ -153,7 +151,7 @@ func (s servers) actives() (addrs []string, err error) {
 	return addrs, err
 }
 
-// examples returns how many a cluster has learned up to its last MIX at least, or nil if its model does not count them.
+// examples returns how many examples the model has learned, at least up to its last MIX, or nil if it does not count them.
 func (s servers) examples() (*uint64, error) {
 	addrs, err := s.actives()
 	if err != nil {

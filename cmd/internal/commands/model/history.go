@@ -35,8 +35,8 @@ type versioned interface {
 	download(v versions.Version, path string) error
 	// rollBack asks for confirmation, and replaces the model. It returns lines on what has become of the replaced one.
 	rollBack(*rollback) (report string, err error)
-	// positions returns how far the model has learned its topics. Each server has a time limit for that. After an error,
-	// they may be incomplete.
+	// positions returns how far the model has learned its topics. limit applies to each server. After an error, the
+	// positions may be incomplete.
 	positions(limit time.Duration) (positions.Map, error)
 	// modelType returns the model's type, or "" if only its server checks that.
 	modelType() string
@@ -66,7 +66,6 @@ func (r *run) open() (versioned, error) {
 	return r.openWanted()
 }
 
-// historyOptions are the options of "model history".
 type historyOptions struct {
 	commonOptions
 	format command.Format
@@ -110,7 +109,8 @@ func (r *run) history(o *historyOptions) error {
 	return display.Table(r.cli.App.Writer, rows)
 }
 
-// timeOf returns a local time that selects a version. It has whole seconds unless the model was replaced within one.
+// timeOf formats a version's local time so that --to selects that version with it. It adds microseconds only if
+// whole seconds would select another version.
 func (l listing) timeOf(v versions.Version) string {
 	if t, ok := option.ParseTime(v.When(), v.Time); ok {
 		if e, _ := l.lineage.At(l.entries, t); e.Number == v.Number {
@@ -120,7 +120,7 @@ func (l listing) timeOf(v versions.Version) string {
 	return v.Time.Add(time.Microsecond - 1).Local().Format(time.DateTime + ".000000")
 }
 
-// quality returns the main one of some figures.
+// quality formats the main metric of a version, or "-" if there is none.
 func quality(figures map[string]float64) string {
 	for _, name := range []string{"accuracy", "mae", "mean_reward", "ndcg"} {
 		if x, ok := figures[name]; ok {
@@ -151,7 +151,8 @@ func (l listing) choose(flag, text string, now time.Time) (versions.Entry, error
 		return versions.Entry{}, fmt.Errorf("%s is in the future; a time without a date means today", t.Format(time.DateTime))
 	}
 
-	// No model descends from a file at the moment of its import, but each time that history prints selects its version.
+	// The lineage does not include an imported version at the time of its import, but every time that history prints
+	// must select its version.
 	for _, e := range l.entries {
 		if e.Imported() && t.Sub(e.Time).Abs() < time.Microsecond {
 			return e, nil
@@ -194,7 +195,6 @@ func describe(v versions.Version) string {
 	return fmt.Sprintf("version %d of %s, with %d examples", v.Number, v.When(), v.Examples)
 }
 
-// rollbackOptions are the options of "model rollback".
 type rollbackOptions struct {
 	commonOptions
 	skipRecords   command.Option[bool]
@@ -271,7 +271,6 @@ func (r *run) findTarget(value string) (versioned, target, error) {
 	return m, target{what: "the model in " + value, config: file.Config, file: &file}, err
 }
 
-// exportOptions are the options of "model export".
 type exportOptions struct {
 	commonOptions
 	at               command.Option[string]
@@ -330,7 +329,7 @@ func (r *run) exporter(o *exportOptions) (name string, write func(path string, r
 	if r.server != nil {
 		return r.standaloneExporter()
 	}
-	c, err := backup.ParseCluster(r.args[0]) // which also names the clusters of jubactl
+	c, err := backup.ParseCluster(r.args[0]) // TYPE/NAME also works for the clusters of jubactl
 	if err != nil {
 		c.Name = r.args[0]
 		if m, failed := r.find(r.args[0]); failed == nil {
@@ -344,14 +343,14 @@ func (r *run) exporter(o *exportOptions) (name string, write func(path string, r
 	}, nil
 }
 
-// versionExporter is exporter for a version, unless there is an error.
+// versionExporter is like exporter for a stored version. It passes err through.
 func (r *run) versionExporter(m versioned, v versions.Version, err error) (string, func(string, *strings.Builder) error, error) {
 	name := r.args[0]
 	if r.server != nil {
 		name = "version"
 	}
 	return fmt.Sprint(name, "-", v.Number), func(path string, report *strings.Builder) error {
-		parts := fmt.Sprintf("%s.%d.tar", path, rand.Uint32()) // processes in different containers can have the same id
+		parts := fmt.Sprintf("%s.%d.tar", path, rand.Uint32()) // random, because process ids are not unique across containers
 		defer os.Remove(parts)                                 //nolint:errcheck // it may not exist
 		if err := m.download(v, parts); err != nil {
 			return err

@@ -18,8 +18,8 @@ import (
 type status struct {
 	Name    string   `json:"name"`
 	Type    string   `json:"type"`
-	Wanted  int      `json:"wanted"`  // servers; 0 for a cluster that was not created with this command
-	Servers []string `json:"servers"` // the addresses of the active ones
+	Wanted  int      `json:"wanted"`  // the wanted number of servers; 0 for a cluster that was not created with this command
+	Servers []string `json:"servers"` // the addresses of the active servers
 	State   string   `json:"state"`   // ready, or what it waits for
 }
 

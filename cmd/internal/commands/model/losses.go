@@ -52,7 +52,7 @@ func (r *removal) losses() (text string, err error) {
 }
 
 // checkUnmanaged is like losses for the models that were not created with "jubatus model". No agent moves their
-// data, so any of them is an error unless the machine is gone.
+// data, so such data on the machine are an error unless the machine is gone.
 func (r *removal) checkUnmanaged() (text string, err error) {
 	configs, err := wanted.Configured(r.ctx, r.c)
 	if err != nil {
@@ -82,7 +82,8 @@ func (r *removal) checkUnmanaged() (text string, err error) {
 	return text, nil
 }
 
-// membersOn returns the ids of a model's servers whose state directories are on a machine, and whether it has no others.
+// membersOn returns the ids of a model's servers whose state directories are on the machine, and whether these are
+// all its servers.
 func (r *removal) membersOn(store manifest.Store) (ids []string, all bool, err error) {
 	registered, err := store.Registered(r.ctx)
 	if err != nil {
@@ -93,7 +94,7 @@ func (r *removal) membersOn(store manifest.Store) (ids []string, all bool, err e
 		return nil, false, err
 	}
 
-	// The sessions of its servers can outlast that of the machine.
+	// The sessions of the machine's servers can outlast the session of its agent.
 	name, address := r.machine.Name, r.departure.Host
 	replaced := slices.ContainsFunc(r.site.connected, func(c wanted.Machine) bool { return c.Name != name && host(c.Agent) == address })
 	registered = slices.DeleteFunc(registered, func(s manifest.Server) bool { return !replaced && s.Identity.Host == address })
@@ -101,7 +102,7 @@ func (r *removal) membersOn(store manifest.Store) (ids []string, all bool, err e
 	return ids, all, nil
 }
 
-// reportDelay is how long the servers of a model may need to report which updates of a withdrawn one they have.
+// reportDelay is how long the servers of a model may need to report which updates of a withdrawn server they have.
 const reportDelay = 3 * time.Second
 
 // checkFaulty returns an error if a machine is degraded and may have the only copy of some data, which could not move.
@@ -135,7 +136,7 @@ func repairOrGiveUp(machine string, models []string) string {
 		"Or give these data up, and stop it afterwards: jubatus machine remove --gone %s", machine, strings.Join(models, ", "), shell.Quote(machine))
 }
 
-// immovable returns the names of the models that may have data only on a machine, if that is degraded.
+// immovable returns the names of the models that may have data only on the machine. There are none unless it is degraded.
 func (r *removal) immovable(ctx context.Context, record wanted.Record) (names []string, err error) {
 	machines, err := wanted.Machines(ctx, r.c)
 	if err != nil {

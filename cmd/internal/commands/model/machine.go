@@ -18,18 +18,17 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/access/cert"
 )
 
-// machine is the state of a machine.
 type machine struct {
 	Name    string   `json:"name"`
 	Address string   `json:"address"`
 	State   string   `json:"state"`   // running, absent, or what its removal waits for
 	Member  string   `json:"member"`  // voter, learner, none or unknown
 	Release string   `json:"release"` // empty if it is absent
-	Servers int      `json:"servers"` // that it should run
-	Models  []string `json:"models"`  // of these servers
+	Servers int      `json:"servers"` // how many servers it should run
+	Models  []string `json:"models"`  // the models of these servers
 
-	agent   string // empty if it is absent
-	slot    string // empty if it is absent and has no member
+	agent   string // the agent's address; empty if the machine is absent
+	slot    string // the address of its member; empty if it is absent and has no member
 	faulty  bool   // whether it is connected, but degraded
 	revoked bool
 	expired bool // whether its certificate has expired
@@ -57,8 +56,7 @@ func (r *run) readSite(ctx context.Context) (s site, err error) {
 	return s, nil
 }
 
-// machines returns the machines by address. Those with a revoked certificate are left out once
-// nothing refers to them.
+// machines returns the machines, sorted by address. Those with a revoked certificate are left out once nothing refers to them.
 func (s site) machines() []machine {
 	byName := map[string]machine{}
 	for _, m := range s.record.Models {
@@ -105,7 +103,7 @@ func (s site) machines() []machine {
 	}
 	for i, m := range all {
 		absent := slices.DeleteFunc(neighbors(all, m), func(other machine) bool { return other.agent != "" })
-		if m.agent == "" && m.slot != "" && len(absent) >= s.unclaimed(m.Address) { // the member may be one of theirs
+		if m.agent == "" && m.slot != "" && len(absent) >= s.unclaimed(m.Address) { // the member may belong to an absent neighbor
 			all[i].Member = "unknown"
 		}
 	}
@@ -113,7 +111,7 @@ func (s site) machines() []machine {
 	return all
 }
 
-// certificate returns an unrevoked or a revoked one of a machine with a name or an address, or nil.
+// certificate returns a revoked or an unrevoked certificate of the machine with the given name or address, or nil.
 func (s site) certificate(machine string, revoked bool) *issued.Certificate {
 	for _, c := range s.certs {
 		if c.Role == cert.Node && c.Revoked == revoked && machine != "" && (c.Name == machine || c.Address == machine) {
@@ -157,7 +155,7 @@ func (s site) slotAt(address string) string {
 }
 
 func host(addr string) string {
-	h, _, _ := net.SplitHostPort(addr) // nothing matches an invalid one
+	h, _, _ := net.SplitHostPort(addr) // an invalid address gives "", which matches no machine
 	return h
 }
 

@@ -42,8 +42,8 @@ func (s site) checkDistinct(m machine) error {
 	return nil
 }
 
-// checkUnregistered returns an error if a server is still registered for an absent machine with running
-// neighbors. A removal would take it for one of theirs.
+// checkUnregistered returns an error if a server is still registered for an absent machine with running neighbors.
+// A removal would take that server for a neighbor's.
 func (r *removal) checkUnregistered() error {
 	s, m := r.site, r.machine
 	running := slices.DeleteFunc(neighbors(s.machines(), m), func(other machine) bool { return other.agent == "" })

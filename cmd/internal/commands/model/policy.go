@@ -24,7 +24,7 @@ func (o *keepOptions) flags() []cli.Flag {
 	}
 }
 
-// apply returns a policy as the options change it.
+// apply returns the policy before, changed by the options.
 func (o *keepOptions) apply(before versions.Policy) (versions.Policy, error) {
 	return before.With(o.every.Value, o.duration.Value)
 }

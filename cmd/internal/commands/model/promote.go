@@ -16,7 +16,6 @@ import (
 	"github.com/jubatus/jubatus-go/internal/activity"
 )
 
-// promoteOptions are the options of "model promote".
 type promoteOptions struct {
 	commonOptions
 	force bool
@@ -56,14 +55,14 @@ func (r *run) promote(o *promoteOptions) error {
 	}
 
 	kept, failed := r.keepBefore(versions.Promote)
-	if failed != nil { // the earlier model stays, so nothing is lost
+	if failed != nil { // only a warning, because the earlier model keeps running
 		r.warn(failed.Error())
 	}
 	if err := t.checkChallenger(); err != nil { // the user may have taken long to answer
 		return err
 	}
 
-	// The earlier model begins a trial of its own. If it keeps versions but has got none, it has learned nothing.
+	// The earlier model becomes the challenger in a new trial. If it keeps versions but none was made, it has learned nothing.
 	next := wanted.Trial{
 		Noted:    true,
 		Epochs:   [2]uint64{epochs[0].Number, epochs[1].Number},
@@ -86,7 +85,7 @@ func (r *run) promote(o *promoteOptions) error {
 	return nil
 }
 
-// passOnSaves tells the promoted model which files belong to the latest saves of its name.
+// passOnSaves copies the record of the latest saves to the promoted model, so that load finds the right files.
 func (t trial) passOnSaves() {
 	promoted := saverecord.Store{Coordinator: t.c, Type: t.Type, Name: t.Challenger}
 	earlier := saverecord.Store{Coordinator: t.c, Type: t.Type, Name: t.Current}
@@ -147,7 +146,7 @@ func (t trial) reviewChallenger(epochs [2]manifest.Epoch, force bool) error {
 	t.printf("%s", c.failures())
 
 	gap, err := t.gap()
-	if err != nil { // the current model may be why the user promotes the other one
+	if err != nil { // not fatal: a broken current model may be the reason for the promotion
 		t.warn("it is not known what the challenger lacks: " + err.Error())
 	}
 	t.printf("%s", gap.text(t))

@@ -9,8 +9,8 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/cli/display"
 )
 
-// confirm returns an error unless the user agrees to a loss. Without --yes, a script fails here, so a command that a release
-// has executed without this question must use confirmOnTerminal instead.
+// confirm returns an error unless the user agrees to a loss. Without --yes, a script fails here, so a question
+// that is added to an existing command must use confirmOnTerminal instead.
 func (r *run) confirm(question string) error {
 	if r.yes {
 		return nil

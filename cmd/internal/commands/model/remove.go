@@ -23,14 +23,11 @@ import (
 	"github.com/jubatus/jubatus-go/visor/enroll"
 )
 
-// This file has the command "jubatus machine remove".
-
 // sessionLimit is how long the sessions of a machine that has failed can last.
 const sessionLimit = 20 * time.Second
 
 var errRemoved = errors.New("has been removed already")
 
-// removeOptions are the options of "machine remove".
 type removeOptions struct {
 	commonOptions
 	gone, cancel bool
@@ -103,7 +100,7 @@ func (r *removal) findMachine() error {
 		if err != nil {
 			return err
 		}
-		arg := cmp.Or(r.machine.Name, s.expand(r.args[0])) // its ports are unknown once its session has ended
+		arg := cmp.Or(r.machine.Name, s.expand(r.args[0])) // later polls use the name, because the ports vanish with the session
 		all := slices.DeleteFunc(s.machines(), func(m machine) bool {
 			return arg == "" || !slices.Contains([]string{m.Name, m.Address, m.agent, m.slot}, arg)
 		})
@@ -128,7 +125,7 @@ func (r *removal) findMachine() error {
 		r.site, r.machine = s, m
 
 		// With --gone, the rest of the loop waits for the machine's sessions to end. A faulty machine may keep them, and
-		// one whose certificate is revoked cannot return, so neither is a reason to refuse.
+		// one whose certificate is revoked cannot rejoin, so neither is a reason to refuse.
 		revokedLongEnough := m.revoked && time.Now().After(end)
 		if !gone || m.faulty || revokedLongEnough {
 			return nil
@@ -225,7 +222,7 @@ func (r *removal) checkRemoval() (question string, err error) {
 	return fmt.Sprintf("%sMove %s off the machine %s at %s, and remove it?", question, backup.Count(m.Servers), m.Name, m.Address), nil
 }
 
-// checkStaying returns an error unless the machines other than one can take over from it.
+// checkStaying returns an error unless the other machines can take over from the named one.
 func checkStaying(record wanted.Record, connected []wanted.Machine, name string) error {
 	others := slices.DeleteFunc(record.Staying(connected), func(m wanted.Machine) bool { return m.Name == name })
 	servers := 0
@@ -270,7 +267,7 @@ func (r *removal) keepMachine() error {
 	return err
 }
 
-// obstacles describes those of some models that cannot move, because a server does not start or reports a fault, or a file fails.
+// obstacles describes which of the named models cannot move, because a server does not start or reports a fault, or a file fails.
 func (r *removal) obstacles(ctx context.Context, names []string) (text string) {
 	all, _ := diagnosis.Observe(ctx, r.c, r.network, "") // the caller reports a service that does not answer
 	for _, o := range all {
@@ -301,14 +298,14 @@ func (r *removal) awaitRemoval() error {
 		case err == nil:
 		case !self || !r.network.Certs.Revoked(r.machine.Name) && !cert.IsRejection(err):
 			return err.Error(), nil
-		case drained: // the agents have taken the last steps between two looks
+		case drained: // the agents have finished the removal between two polls
 			return "", nil
 		default:
 			return "", errors.New("this machine has lost its access. On another one, jubatus machine list shows whether its removal is complete")
 		}
 		d, leaves := record.Leaving[r.machine.Name]
 		drained = drained || d.Drained
-		if self && d.Released && enroll.Revoke(ctx, r.c, r.machine.Name) == nil { // then this process cannot read the record
+		if self && d.Released && enroll.Revoke(ctx, r.c, r.machine.Name) == nil { // once revoked, this process can no longer read the record
 			return "", nil
 		}
 		if leaves {

@@ -47,7 +47,7 @@ func (c current) download(v versions.Version, path string) error {
 
 func (c current) modelType() string { return c.model.Type }
 
-// positions asks all servers, because the others know the latest records only after a MIX.
+// positions merges the positions of all servers, because each learns of its peers' latest records only with a MIX.
 func (c current) positions(limit time.Duration) (positions.Map, error) {
 	all := positions.Map{}
 	servers, err := c.serversOf(c.model.Type, c.model.cluster).actives()
@@ -61,7 +61,7 @@ func (c current) positions(limit time.Duration) (positions.Map, error) {
 	return all, err
 }
 
-// stage gives the data of a target to a machine.
+// stage puts the data of a target on a machine, from which the servers load them.
 func (c current) stage(client replace.Client, to target) (*wanted.Source, error) {
 	if to.file == nil {
 		return c.agents().Stage(c.ctx, c.found, to.version.Number)
@@ -118,7 +118,7 @@ func (c current) rollBack(r *rollback) (report string, err error) {
 
 // changedKeys names what a target's configuration changes.
 func changedKeys(t replace.Target) string {
-	present, _ := config.Parse([]byte(t.Config)) // a damaged one differs in all keys
+	present, _ := config.Parse([]byte(t.Config)) // a damaged configuration differs in all keys
 	earlier, _ := config.Parse([]byte(t.Restart))
 	return display.Some(config.DifferentPaths(present, earlier))
 }
@@ -129,7 +129,7 @@ func reconfiguration(t replace.Target) string {
 		t.Name, changedKeys(t))
 }
 
-// readModel returns the whole model in some model files, or that for the first argument in a backup. typ may be empty.
+// readModel merges model files into one model. From a backup, it takes the model that the first argument names. typ may be empty.
 func (r *run) readModel(files []string, typ string) (merged backup.Merged, err error) {
 	err = parts.Open(r.ctx, files, r.cli.App.ErrWriter, func(a *backup.Archive) error {
 		if all := a.Clusters(); len(all) == 1 && typ != "" && all[0].Type != typ {

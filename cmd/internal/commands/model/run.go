@@ -24,7 +24,8 @@ import (
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
-// run is one execution of a command. It does not change once the command has connected.
+// run is one execution of a command: its arguments, its connection and its dialog with the user. It does not change
+// once the command has connected. Jobs with state of their own, such as removal, update and trial, embed it.
 type run struct {
 	ctx  context.Context
 	cli  *cli.Context
@@ -91,7 +92,7 @@ type recorded struct {
 	cluster string // its key in the record. After a promotion, that is not the name; see wanted.Record.Name
 }
 
-// find returns the wanted model with a name.
+// find returns the named model from the record of wanted models.
 func (r *run) find(name string) (recorded, error) {
 	record, err := wanted.Read(r.ctx, r.c)
 	if err != nil {
@@ -120,7 +121,7 @@ func (r *run) findCurrent(name string) (recorded, error) {
 	return m, err
 }
 
-// configuredAs returns a type that has a configuration with a name, or "".
+// configuredAs returns the type under which a configuration with the given name is stored, or "".
 func (r *run) configuredAs(name string) (string, error) {
 	all, err := wanted.Configured(r.ctx, r.c)
 	if i := slices.IndexFunc(all, func(c activity.Cluster) bool { return c.Name == name }); i >= 0 {
@@ -145,7 +146,7 @@ func (r *run) change(m recorded, change func(wanted.Record, *wanted.Model) error
 	})
 }
 
-// waiting returns a context that ends after the time of --wait, but leaves enough for one look.
+// waiting returns a context that ends after the time of --wait, but lasts long enough for one poll.
 func (r *run) waiting() (context.Context, context.CancelFunc) {
 	return context.WithTimeout(r.ctx, max(r.wait, time.Second))
 }

@@ -42,7 +42,7 @@ func atServer(r *run, act step) error {
 	}
 }
 
-// callServer makes a call on a connection of its own, because the server closes one while the user thinks.
+// callServer makes a call on a new connection, because the server closes an idle one while the user answers a question.
 func callServer[T any](r *run, method string, request versions.Request) (T, error) {
 	c := r.server()
 	defer c.Close()
@@ -60,7 +60,8 @@ func (r *run) openStandalone() (standalone, error) {
 	return standalone{r, l}, err
 }
 
-// standaloneExporter is exporter for the present model. That becomes a version if it can, which keeps no update waiting.
+// standaloneExporter is like exporter for the present model of a standalone server. If possible, it keeps the
+// model as a version and downloads that, which does not block updates.
 func (r *run) standaloneExporter() (string, func(string, *strings.Builder) error, error) {
 	v, err := callServer[versions.Version](r, versions.MethodKeep, versions.Request{})
 	if err == nil && v.Number == 0 {

@@ -17,15 +17,13 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/wire"
 )
 
-// This file ends a trial.
-
 // retirement rescues what only a challenger has, before the challenger is deleted.
 type retirement struct {
 	*run
 	challenger recorded
 }
 
-// stopTrial deletes the challenger. If that has answered clients and no version has it, a file keeps it.
+// stopTrial deletes the challenger. If it has served clients and is not kept as a version, it is first written to a file.
 func (r *run) stopTrial() error {
 	m, err := r.find(r.args[0] + activity.ChallengerSuffix)
 	if err != nil {
@@ -46,7 +44,7 @@ func (r *run) stopTrial() error {
 	return r.deleteModel(m)
 }
 
-// keepOnlyCopy writes the challenger of a name to a file before it is deleted. If that fails, only a user on a terminal can
+// keepOnlyCopy writes the challenger to a file before it is deleted. If that fails, only a user on a terminal can
 // prevent the deletion: a script must be able to end a trial whose challenger is broken.
 func (r retirement) keepOnlyCopy() error {
 	name := r.args[0]
@@ -72,7 +70,7 @@ func (r retirement) keepOnlyCopy() error {
 	return r.confirmOnTerminal("it cannot be written to a file: "+failed.Error(), "Delete it all the same?")
 }
 
-// exportChallenger writes the challenger of a name to a new file in a directory, and returns its absolute path.
+// exportChallenger writes the challenger to a new file in dir, and returns the file's absolute path.
 func (r retirement) exportChallenger(dir string) (path string, err error) {
 	dir, err = filepath.Abs(dir)
 	if err != nil {
@@ -92,8 +90,8 @@ func (r retirement) exportChallenger(dir string) (path string, err error) {
 	return f.Name(), nil
 }
 
-// hasVersion reports whether the model with a name has a version. Release 1.4.0 has recorded the number 0, and then any
-// from before a promotion counts.
+// hasVersion reports whether the version that was kept of the challenger before the promotion still exists. If the
+// record lacks its number, any version that was kept before a promotion counts.
 func (r retirement) hasVersion() bool {
 	number := r.challenger.Trial.Version
 	found, _ := r.agents().Find(r.ctx, r.args[0]) // a version that cannot be reached does not count

@@ -22,12 +22,10 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/service"
 )
 
-// This file starts challengers.
-
 // cannotChallenge returns why a model could not learn correctly from copies of another one's updates, or nil.
 func cannotChallenge(typ, text string) error {
 	table, _ := service.Lookup(typ)
-	v, _ := config.Parse([]byte(text)) // it has been checked
+	v, _ := config.Parse([]byte(text)) // the caller has validated the text
 	switch method, _ := v.Member("method"); {
 	case typ == "bandit":
 		return errors.New("a bandit cannot have a challenger: rewards are only known for the arms that the current model has chosen, " +
@@ -57,7 +55,7 @@ func (r *run) cannotBeChallenged(m recorded) error {
 	}
 
 	stored, err := coord.ReadConfig(r.ctx, r.c, m.Type, m.cluster)
-	if v, _ := config.Parse([]byte(cmp.Or(next, string(stored)))); hasDefaultLabel(v) { // it has been checked
+	if v, _ := config.Parse([]byte(cmp.Or(next, string(stored)))); hasDefaultLabel(v) { // the text was validated
 		return errDefaultLabel
 	}
 	return err
@@ -72,7 +70,6 @@ func refuseServer(name string) error {
 		"To move a server's model there: jubatus model export " + shell.Quote(name) + " FILE, and jubatus model create NAME --from FILE")
 }
 
-// tryOptions are the options of "model try".
 type tryOptions struct {
 	commonOptions
 	source sourceOptions
@@ -154,7 +151,7 @@ func (r *run) warnOfRows(typ, cluster string) int {
 	if !hasMethod(typ, "get_all_rows") {
 		return 0
 	}
-	rows, _ := r.serversOf(typ, cluster).names("get_all_rows", readList) // promote looks again
+	rows, _ := r.serversOf(typ, cluster).names("get_all_rows", readList) // errors only cost the warning; promote compares the rows again
 	if len(rows) > 0 {
 		r.warn(fmt.Sprintf("the challenger begins without the %d rows of %s: send them again before you promote it", len(rows), r.args[0]))
 	}
@@ -200,7 +197,7 @@ func (r *run) proxies(ctx context.Context, typ, name string) (map[string]routes.
 	for _, id := range append(gateways, others...) {
 		calls.Go(func() {
 			if status, err := r.network.ProxyStatus(ctx, id.Addr()); err == nil {
-				s := routes.Status{Pair: wanted.Pair{Current: name}} // if it has no pair
+				s := routes.Status{Pair: wanted.Pair{Current: name}} // the default for a proxy that knows of no trial
 				_ = json.Unmarshal([]byte(status[routes.StatusKey(name)]), &s)
 				mu.Lock()
 				defer mu.Unlock()

@@ -53,9 +53,9 @@ func checkScoring(c *cli.Context, m *estimator.Model) error {
 	return nil
 }
 
-// chooseScoring sets how an anomaly detector is asked. The score of a point depends on those before it, so the private copy of a
-// file with series learns the rows. A server only does that on request. So does a stored model with the status
-// legacy_model, for which docs/engines/anomaly.md promises that each row is scored by itself.
+// chooseScoring decides whether an anomaly detector learns the rows that it scores. The score of a point in a series depends on
+// the points before it, so the private copy of a model file with series learns them. A server learns them only on request, as
+// does a model file with the status legacy_model, for which docs/engines/anomaly.md promises that each row is scored by itself.
 func (p *prediction) chooseScoring(ctx context.Context, c *cli.Context) (warnings []string, err error) {
 	m := p.model
 	m.Scoring.Explain, m.Scoring.Learn = c.Bool("explain"), c.Bool("learn")

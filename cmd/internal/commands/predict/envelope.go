@@ -12,15 +12,15 @@ import (
 
 // envelope adds answers to the JSON objects of a topic.
 type envelope struct {
-	path string // of the row in an object, as in dataset.Record
+	path string // where the row is in an object, as in dataset.Record
 
-	// The last schema of Kafka Connect with the names and types of its answers, and what was made of it.
+	// A cache of one entry: the last Kafka Connect schema with the names and types of the answers, and the extended schema.
 	key      string
 	extended []byte
 }
 
-// answer returns a valid object whose row has further members. Kafka Connect drops those that an object's schema lacks, so
-// that gets them, too.
+// answer adds the answers to the row in a valid JSON object. It also adds them to the object's schema, because
+// Kafka Connect drops members that the schema lacks.
 func (e *envelope) answer(object []byte, names []string, values []any) []byte {
 	if e.path == "" {
 		text, _ := withAnswers(object, names, values)
@@ -84,7 +84,8 @@ func connectType(value any) string {
 	return "double"
 }
 
-// withAnswers returns a JSON object with further members, and their names. A name that it has already gets the suffix _2.
+// withAnswers adds members to a JSON object, and also returns the names that they got. A name that the object
+// already has gets the suffix _2.
 func withAnswers(object []byte, names []string, values []any) (_ []byte, added []string) {
 	var members map[string]json.RawMessage
 	if bytes.Contains(object, []byte(`\u`)) || slices.ContainsFunc(names, func(name string) bool { return bytes.Contains(object, []byte(name)) }) {

@@ -45,7 +45,7 @@ func (p *prediction) labelNames() []string {
 	return names
 }
 
-// labelValues returns the values of these columns. Those for --top are empty if the model has fewer labels.
+// labelValues returns the values for the columns of labelNames. The columns of --top are empty if the model has fewer labels.
 func (p *prediction) labelValues(a estimator.Answer) []any {
 	values := p.appendLabel(make([]any, 0, 2+2*p.model.Top), a)
 	for _, ranked := range a.Ranking {

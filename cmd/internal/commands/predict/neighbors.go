@@ -32,7 +32,7 @@ func neighborNames(n int) (names []string) {
 	return names
 }
 
-// neighborValues returns the values of these columns. The last ones are empty if there are fewer neighbors.
+// neighborValues returns the values for the columns of neighborNames, padded with empty ones to n neighbors.
 func neighborValues(neighbors []client.RowScore, n int) []any {
 	values := make([]any, 0, 2*n)
 	for i := range n {

@@ -23,10 +23,10 @@ type output struct {
 	text    *bufio.Writer
 	csv     *csv.Writer // nil for JSON
 	rows    *examples.Converter
-	places  map[string]int // of the input's columns in CSV
-	answers []string       // the names of further ones
+	places  map[string]int // the index of each input column in a CSV record
+	answers []string       // the names of the answer columns
 	record  []string
-	fields  []string // of the latest plain row
+	fields  []string // the fields of the latest plain row
 }
 
 func newOutput(w io.Writer, format string, rows *examples.Converter, answers []string) *output {
@@ -49,10 +49,10 @@ func newOutput(w io.Writer, format string, rows *examples.Converter, answers []s
 	return o
 }
 
-// inputNames returns the names of the columns in the first rows, possibly several times.
+// inputNames returns the names of the columns in the first rows. It may contain duplicates.
 func (o *output) inputNames() (names []string) {
 	switch o.rows.Format() {
-	case dataset.LIBSVM: // which may have millions of columns
+	case dataset.LIBSVM: // this format may have millions of columns
 		return []string{"label", "features"}
 	case dataset.VW:
 		return []string{"label", "tag", "features"}
@@ -224,7 +224,7 @@ func answerLiteral(a any) string {
 	return display.JSON(a)
 }
 
-// written returns the values of a row with the texts of their fields, including marks for missing values.
+// written returns a row's values as the input spelled them, including marks for missing values.
 func written(row dataset.Row) []dataset.Value {
 	all := make([]dataset.Value, len(row.Fields))
 	for _, v := range row.Values {

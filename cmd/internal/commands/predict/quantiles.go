@@ -59,7 +59,7 @@ func estimateNames(levels []float64) []string {
 	return names
 }
 
-// estimateValues returns the values of these columns.
+// estimateValues returns the values for the columns of estimateNames.
 func estimateValues(a estimator.Answer) []any {
 	values := []any{a.Value}
 	for _, quantile := range a.Quantiles {

@@ -19,7 +19,6 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/client"
 )
 
-// maxTop limits --top.
 const maxTop = 1000
 
 func parseTop(c *cli.Context) (int, error) {
@@ -84,7 +83,7 @@ func prepareItems(ctx context.Context, c *cli.Context, model client.Recommender)
 	return user, answers, err
 }
 
-// userColumn returns the column with a name, or else the only one.
+// userColumn returns the index of the named column, or else of the table's only column.
 func userColumn(c *cli.Context, t *table.Table, name string) (int, error) {
 	column, err := examples.Find(t, name)
 	if err != nil && (c.IsSet("user") || len(t.Names()) > 1 || t.Endless && len(t.Names()) == 0) {
@@ -93,7 +92,7 @@ func userColumn(c *cli.Context, t *table.Table, name string) (int, error) {
 	return column, nil
 }
 
-// itemValues returns the names of some items, filled up to a number with empty ones.
+// itemValues returns the names of the items, padded to n with empty strings.
 func itemValues(items []client.RowScore, n int) []any {
 	values := make([]any, n)
 	for i := range values {
@@ -113,7 +112,7 @@ type recommendation struct {
 	strangers, firstStranger int // the rows that get the most frequent items, and the line of the first
 }
 
-// run writes all rows. A column has their users.
+// run writes all rows with their items. column is the index of the column with the users.
 func (r *recommendation) run(ctx context.Context, flow examples.Flow, column int) (warnings []string, err error) {
 	rows := r.out.rows
 	user := func(row dataset.Row) string { return ratings.Name(row, column) }
@@ -140,7 +139,7 @@ func (r *recommendation) run(ctx context.Context, flow examples.Flow, column int
 	return []string{rows.Where(r.firstStranger) + warning + display.Likewise(r.strangers-1)}, nil
 }
 
-// ask returns the items for some users, or for those before an error. It may be called concurrently.
+// ask returns the items for each user. After an error, it returns the lists so far. It may be called concurrently.
 func (r *recommendation) ask(ctx context.Context, users []examples.Example) (lists [][]client.RowScore, err error) {
 	for i := range users {
 		items, err := r.model.RecommendFromID(ctx, users[i].ID, len(r.out.answers))

@@ -12,13 +12,13 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/training/examples"
 )
 
-// Limits of the sample that the model compares with its examples.
+// Limits of the sample of rows that the model compares with its training data.
 const (
 	sampleRows  = 256
 	sampleBytes = 2 << 20
 )
 
-// sample is a uniform sample of rows in their order (Vitter 1985). The zero value is empty.
+// sample is a reservoir sample of rows, kept in input order (Vitter 1985). The zero value is empty.
 type sample struct {
 	data   [][]byte
 	bytes  int
@@ -50,7 +50,7 @@ func (p *prediction) sampleRow(x *examples.Example) {
 	}
 }
 
-// warnOfSkew warns of the columns in which the rows since the last call differ from the examples, once for each.
+// warnOfSkew warns of the columns in which the rows since the last call differ from the training data, once per column.
 func (p *prediction) warnOfSkew(ctx context.Context) {
 	data := p.sample.data
 	p.sample = sample{}
@@ -59,7 +59,7 @@ func (p *prediction) warnOfSkew(ctx context.Context) {
 	}
 
 	skew, err := p.model.Skew(ctx, data)
-	if err != nil { // the answers are valid all the same
+	if err != nil { // the answers are valid even without the comparison
 		p.warn("the rows were not compared with the model's examples: " + err.Error())
 		return
 	}

@@ -40,7 +40,7 @@ func consume(c *cli.Context, model string, topic *kafka.Topic, input dataset.Opt
 	return err
 }
 
-// A consumer compares its records with the examples when it has this many new ones, but at most once in a period.
+// A consumer checks for skew when it has this many new records, but at most once per period.
 const (
 	skewRecords = 500
 	skewPeriod  = time.Second
@@ -54,16 +54,16 @@ type answerer struct {
 	input    dataset.Options
 	choices  examples.Choices
 	envelope envelope
-	names    []string  // of the answers
+	names    []string  // the names of the answer columns
 	warnings []string  // about the model
-	scoring  []string  // the warnings about how it is asked
-	compared time.Time // when records were last compared with the examples
+	scoring  []string  // the warnings of chooseScoring
+	compared time.Time // when the records were last checked for skew
 
 	user   string // the column with a recommender's users
-	column int    // its index
+	column int    // the index of that column
 
-	batch   []examples.Example // for the next call
-	objects [][]byte           // their JSON
+	batch   []examples.Example // the examples for the next call
+	objects [][]byte           // the JSON object of each example in batch
 }
 
 // Connect implements kafka.Job.
@@ -81,7 +81,7 @@ func (a *answerer) Connect(ctx context.Context) (p kafka.Plan, err error) {
 		a.user, a.names, err = prepareItems(ctx, a.cli, a.model.Recommender(a.cli.String("name")))
 		p.Required = []string{a.user}
 	} else if a.known, err = knowledge(ctx, a.cli, a.model); err == nil {
-		if a.scoring, err = a.chooseScoring(ctx, a.cli); err != nil && a.rows != nil { // a running consumer goes on
+		if a.scoring, err = a.chooseScoring(ctx, a.cli); err != nil && a.rows != nil { // not fatal once the consumer runs
 			a.scoring, err = []string{err.Error()}, nil
 		}
 		if a.summary != "" { // a consumer has no end at which to print it
@@ -112,7 +112,7 @@ func (a *answerer) Begin(first *table.Table, strict bool) (err error) {
 	return err
 }
 
-// Positions implements kafka.Job. Answers do not belong to the model.
+// Positions implements kafka.Job. It returns none, because answering does not change the model.
 func (*answerer) Positions(context.Context) (positions.State, error) { return positions.State{}, nil }
 
 // Reset implements kafka.Job.
@@ -159,7 +159,7 @@ func (a *answerer) Call(ctx context.Context, _ *positions.Request) ([][]byte, er
 		return nil, err
 	}
 	for i, answer := range answers {
-		if a.model.Type == "classifier" && answer.IsEmpty() { // it has been cleared
+		if a.model.Type == "classifier" && answer.IsEmpty() { // the model has been cleared
 			return nil, estimator.ErrUntrained
 		}
 		a.countBlank(&batch[i], answer)

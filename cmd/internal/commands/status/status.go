@@ -81,7 +81,7 @@ func writeJSON(w io.Writer, all []running.Process) error {
 
 // warnOfLostAddresses prints a warning for each node or server whose address this machine no longer has.
 func warnOfLostAddresses(w io.Writer, all []running.Process) {
-	own, _ := addresses.Read() // without them, there is no warning
+	own, _ := addresses.Read() // if the addresses cannot be read, there is no warning
 	host := addresses.Host{Addresses: own, Processes: all}
 
 	for i, p := range all {
@@ -94,12 +94,12 @@ func warnOfLostAddresses(w io.Writer, all []running.Process) {
 	}
 }
 
-// lossOf returns the loss of a process's address, or nil.
+// lossOf describes the address that a process uses and this machine no longer has, or returns nil.
 func lossOf(host addresses.Host, p running.Process) *addresses.Loss {
 	if p.Agent == 0 {
 		return host.LossOfServer(p)
 	}
-	if p.Dir == "" { // after a start on a full disk
+	if p.Dir == "" { // the process started on a full disk, and recorded no directory
 		return nil
 	}
 
@@ -132,7 +132,7 @@ func stopChosen(c *cli.Context, args []string) error {
 	if err != nil {
 		return err
 	}
-	// One after the other, because each server needs the member that one of them hosts.
+	// The processes stop one at a time, because each server needs the etcd member that one of them hosts.
 	for _, p := range chosen {
 		if err := p.Stop(c.Duration("wait")); err != nil {
 			return err
@@ -163,7 +163,7 @@ func table(all []running.Process) string {
 	return strings.TrimSuffix(b.String(), "\n")
 }
 
-// title returns what a process is, for a sentence.
+// title describes a process for use in a sentence.
 func title(p running.Process) string {
 	if p.Server {
 		return "the server of " + activity.Visible(cmp.Or(p.Command, "a model"), 200)
@@ -171,8 +171,8 @@ func title(p running.Process) string {
 	return strings.TrimSpace("jubatus " + p.Command)
 }
 
-// choose returns the process with the port or address in args, or the only one if args is empty.
-// The servers of a killed agent take its place.
+// choose returns the process with the port or address in args, or the only one if args is empty. For an agent that
+// was killed, it returns the servers that the agent left running.
 func choose(all []running.Process, args []string) ([]running.Process, error) {
 	found := all
 	if len(args) > 0 {

@@ -68,8 +68,7 @@ func (l line) cut(width int) line {
 	return short
 }
 
-// columns returns the width of a character: two for those of East Asia and for
-// pictures.
+// columns returns the width of a character on a terminal: two for East Asian characters and emoji.
 func columns(r rune) int {
 	if r >= 0x1100 && r <= 0x115f || r >= 0x2e80 && r <= 0xa4cf || r >= 0xac00 && r <= 0xd7a3 ||
 		r >= 0xf900 && r <= 0xfaff || r >= 0xfe30 && r <= 0xfe6f || r >= 0xff00 && r <= 0xff60 || r >= 0x1f000 {
@@ -81,12 +80,12 @@ func columns(r rune) int {
 // Widths of the table's columns. The bar takes what is left, within limits.
 const (
 	addrWidth  = 21 // 255.255.255.255:65535
-	fixedWidth = 51 // of the columns after the address, without the bar
+	fixedWidth = 51 // the total width of the columns after the address, without the bar
 	minBar     = 6
 	maxBar     = 40
 )
 
-// render returns the lines for a terminal of that size, or all for a size of 0.
+// render returns the lines that fit a terminal of the given size. A size of 0 means no limit.
 func render(v *overview.View, width, height int) []line {
 	title, detail, bad := headline(v)
 	mark := bold
@@ -131,7 +130,7 @@ func render(v *overview.View, width, height int) []line {
 	return lines
 }
 
-// warnings shows those of "jubatus cluster check", and their remedies.
+// warnings renders the warnings of "jubatus cluster check", and their remedies.
 func warnings(risks []activity.Risk, width int) (lines []line) {
 	for _, risk := range risks {
 		lines = append(lines, line{})

@@ -22,7 +22,7 @@ const (
 
 // watch shows the cluster until the user ends it.
 func watch(ctx context.Context, out *os.File, s source) error {
-	// Without an answer, an error on the usual screen is better.
+	// Ask once before switching to the alternate screen, so that an error stays visible.
 	if _, _, err := s.get(ctx); err != nil {
 		return err
 	}

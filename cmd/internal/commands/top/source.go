@@ -20,15 +20,15 @@ import (
 )
 
 const (
-	answerLimit = 5 * time.Second // for connecting, and between two views
+	answerLimit = 5 * time.Second // the timeout for connecting, and between two views
 	maxView     = 64 << 20        // bytes
-	keptLines   = 200             // of the log
+	keptLines   = 200             // recent log lines
 )
 
 // source is a process that shows its cluster.
 type source struct {
 	server    connect.Server
-	addr      string // of the present request; one of the server's
+	addr      string // the address of the current request, chosen among the server's addresses
 	typ, name string
 
 	client *http.Client
@@ -55,7 +55,8 @@ func (s *source) open(ctx context.Context, accept string) (_ io.ReadCloser, err 
 		return nil, fmt.Errorf("%q is not an address such as localhost:9199", s.addr)
 	}
 
-	// Servers refuse unknown names, because of browsers. Without the port, they would take this command for a reverse proxy.
+	// Servers refuse unknown host names, to protect against DNS rebinding. Without the port, they would take this
+	// command for a reverse proxy.
 	r.Host = net.JoinHostPort("localhost", r.URL.Port())
 
 	r.Header.Set("Accept", accept)

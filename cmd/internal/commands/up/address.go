@@ -24,8 +24,8 @@ func (r *run) givenAddress() (address string, err error) {
 	return address, err
 }
 
-// located returns the machine with the address at which others reach it: the one in the options, the
-// one before if the machine still has it, or the best one. note is what the user should know about that, or empty.
+// located returns the machine with the address at which others reach it: the address in the options, the previous
+// one if the machine still has it, or else the best one. note is a remark on that choice for the user, or empty.
 func (r *run) located(before string) (m coordination.Machine, note string, err error) {
 	m = *r.machine
 	given, err := r.givenAddress()

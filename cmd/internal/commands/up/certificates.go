@@ -193,8 +193,8 @@ func (t *tool) show() error {
 	})
 }
 
-// endpoint returns the address of a single member, because some commands of etcdctl refuse several. It prefers this
-// machine's, and then any that answers. With an error, it returns the first one that is known.
+// endpoint returns the address of a single member, because some commands of etcdctl refuse several. It prefers
+// this machine's member, and then any that answers. After an error, it also returns the first known address.
 func (t *tool) endpoint() (addr string, err error) {
 	slot, _, _ := strings.Cut(t.cluster.Cluster, ",")
 	own := coordination.MachineWith(t.cli.String("tls"))

@@ -78,7 +78,7 @@ func (t *tool) client() (err error) {
 	return err
 }
 
-// listGateways returns the addresses of a cluster's gateways, beginning with that of m, which may be nil.
+// listGateways returns the addresses of a cluster's gateways, beginning with m's gateway. m may be nil.
 func listGateways(ctx context.Context, c coord.Coordinator, m *coordination.Machine) ([]string, error) {
 	ids, err := coord.FetchNodes(ctx, c, coord.ProxiesPath(activity.Gateway))
 	if err != nil {
@@ -100,8 +100,8 @@ func listGateways(ctx context.Context, c coord.Coordinator, m *coordination.Mach
 	return addrs, nil
 }
 
-// clientAddresses returns the items of --address without a URL's scheme. One without a port gets none,
-// because a load balancer may have that of https.
+// clientAddresses returns the items of --address without a URL's scheme. No default port is added, because a load
+// balancer may listen on the port of https.
 func clientAddresses(list string) (addrs []string, err error) {
 	for _, addr := range gateways.Split(list) {
 		if connect.IsAddress(addr) {
@@ -116,14 +116,14 @@ func clientAddresses(list string) (addrs []string, err error) {
 
 // script is the output of "jubatus client".
 type script struct {
-	addrs                  []string // of the gateways; curl uses the first
+	addrs                  []string // the addresses of the gateways; curl uses the first
 	authority              string
 	token, tokenName, role string
-	typ, name              string   // of the model in the examples
+	typ, name              string   // the model that the examples use
 	only                   []string // the models of the token; nil for all
 }
 
-// choose finds the model.
+// choose finds the model that the script's examples use.
 func (s *script) choose(ctx context.Context, c coord.Coordinator) error {
 	configs, err := coord.ListConfigs(ctx, c)
 	if err != nil {

@@ -34,7 +34,8 @@ func exists(path ...string) bool {
 	return err == nil
 }
 
-// checkFounding returns an error if a machine that has joined a cluster knows no member but at its own slot, and has none.
+// checkFounding returns an error if a machine that has joined a cluster would found a new one: it knows no member
+// except at its own slot, and has never hosted one.
 func checkFounding(m *coordination.Machine) error {
 	knowsOthers := slices.ContainsFunc(m.Members, func(s string) bool { return s != m.Slot() })
 	if !m.Joined || knowsOthers || len(usedFolders(m)) > 0 {
@@ -54,8 +55,8 @@ func needsCertificate(m *coordination.Machine) bool {
 	return !alone
 }
 
-// findMembers returns members of the cluster of a machine that has recorded none. A join with the ports of the
-// only member left such a directory up to release 1.4.0, so that member is usually at the machine's recorded slot.
+// findMembers guesses a member of the cluster for a machine that has recorded none. Such a directory results from a
+// join with the same ports as the cluster's only member, so that member is usually at the machine's recorded slot.
 func (r *run) findMembers(ctx context.Context, before *coordination.Machine, i *enroll.Invitation) []string {
 	slots := []string{before.Slot()}
 	for _, s := range r.list {
@@ -66,5 +67,5 @@ func (r *run) findMembers(ctx context.Context, before *coordination.Machine, i *
 		slots = append(slots, net.JoinHostPort(host, strconv.Itoa(before.CoordPort)))
 	}
 	found := peersAt(ctx, before, slots...)
-	return found[:min(1, len(found))] // the others can be other names for it
+	return found[:min(1, len(found))] // further results may be aliases of the same member
 }

@@ -86,7 +86,7 @@ func (r *run) gather(ctx context.Context, mayFound bool) error {
 	}
 }
 
-// gatherOnce asks all other listed machines once. Unless it is done, it returns what it waits for.
+// gatherOnce asks all other listed machines once. If this machine is not in a cluster afterwards, reason says what it waits for.
 func (r *run) gatherOnce(ctx context.Context, mayFound bool) (done bool, reason string, err error) {
 	hosts := r.listedHosts()
 	r.findOwnHost(ctx)
@@ -163,14 +163,14 @@ func (r *run) checkOnlyNode(ctx context.Context, self string) error {
 
 // isOwn reports whether a host is this machine.
 func isOwn(ctx context.Context, host string) bool {
-	own, _ := addresses.Read() // without them, no host is local
+	own, _ := addresses.Read() // if the addresses cannot be read, no host counts as local
 	return slices.ContainsFunc(resolve(ctx, host), func(ip netip.Addr) bool { return own.Has(ip.String()) })
 }
 
 func resolve(ctx context.Context, host string) []netip.Addr {
 	ctx, cancel := context.WithTimeout(ctx, askLimit)
 	defer cancel()
-	ips, _ := net.DefaultResolver.LookupNetIP(ctx, "ip", host) // an unknown host has none
+	ips, _ := net.DefaultResolver.LookupNetIP(ctx, "ip", host) // an unknown host has no addresses
 	return ips
 }
 
@@ -227,7 +227,7 @@ func (r *run) answerUnjoined(fresh bool) (stop func(), err error) {
 // needs them only while it moves to that name.
 func (r *run) useList(ctx context.Context) error {
 	m := r.machine
-	own, _ := netip.ParseAddr(m.Address) // it is not valid for a name
+	own, _ := netip.ParseAddr(m.Address) // the zero Addr if m.Address is a host name
 	named := !own.IsValid()
 	recorded := folderOf(m).record().Address
 	moves := r.lastFolder != folderOf(m) || recorded != "" && recorded != m.Slot()

@@ -31,9 +31,9 @@ const (
 	handshakeLimit = 5 * time.Second // long, because a machine may be overloaded
 )
 
-// peer is a process of the cluster.
+// peer describes the process that answers at an address of the cluster.
 type peer struct {
-	name    string // of its machine; empty if no such process answers
+	name    string // the name of its machine; empty if no process of the cluster answers
 	refuses bool   // whether it has revoked the caller's certificate
 }
 
@@ -45,7 +45,7 @@ func identify(ctx context.Context, certs *cert.Folder, addrs ...string) []peer {
 	var all sync.WaitGroup
 	for i, addr := range addrs {
 		all.Go(func() {
-			addr, _, _ := strings.Cut(addr, "/") // a slot's peer port
+			addr, _, _ := strings.Cut(addr, "/") // drop the peer port of a slot
 			conn, err := (&net.Dialer{Timeout: connectLimit}).DialContext(ctx, "tcp", addr)
 			if err != nil {
 				return
@@ -84,9 +84,9 @@ func (r *run) checkIdentity(ctx context.Context, before coordination.Machine) (r
 	}
 	others := []string{coord.Identity{Host: before.Address, Port: before.Port}.Addr()}
 	if slices.ContainsFunc(members, func(p peer) bool { return p.name != "" }) {
-		others = append(others, registeredAt(ctx, certs, before.Members, name)...) // it may have moved since the copy
+		others = append(others, registeredAt(ctx, certs, before.Members, name)...) // the original may have moved since the copy
 	}
-	// At this machine's own port, the agent reports that it is in use.
+	// This machine's own agent port is not probed: if it is in use, the agent reports that when it starts.
 	others = slices.DeleteFunc(others, func(addr string) bool {
 		host, port, _ := net.SplitHostPort(addr)
 		return port == fmt.Sprint(r.machine.Port) && (host == address && isLocal(ctx, host) || address == "" && isOwn(ctx, host))

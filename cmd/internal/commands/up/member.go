@@ -19,9 +19,9 @@ import (
 	"github.com/jubatus/jubatus-go/internal/files"
 )
 
-// A machine's member is the one in its directory, whatever address and port the machine has now. Package member
-// finds a folder by the address of its slot, so this file prepares that folder before any process looks for it.
-// docs/internals/formats.md describes its entries.
+// A machine's etcd member is the one whose data are in its directory, whatever address and port the machine has
+// now. Package member finds a folder by the address of its slot, so this file prepares that folder before any
+// process looks for it. docs/internals/formats.md describes the folder.
 
 // slotFolder is the path of a slot's directory.
 type slotFolder string
@@ -34,7 +34,7 @@ func folderOf(m *coordination.Machine) slotFolder {
 
 func (f slotFolder) path(name string) string { return filepath.Join(string(f), name) }
 
-// hasData reports whether the folder has the data of a member, or those that a restore has prepared.
+// hasData reports whether the folder has a member's data, or data that a restore has prepared.
 func (f slotFolder) hasData() bool {
 	return hasEntries(f.path("etcd/member/wal")) || exists(f.path("replacement"))
 }
@@ -63,10 +63,10 @@ func (f slotFolder) modified() time.Time {
 // locked reports whether a process hosts the slot.
 func (f slotFolder) locked() bool { return files.Locked(f.path("lock")) }
 
-// usedFolders returns the folders of a machine that have been in an ensemble. There can be several, because releases
-// up to 1.5.0 began a new one for each address.
+// usedFolders returns the folders of a machine that have been in an ensemble. Directories in the format of
+// releases up to 1.5.0 have one for each address.
 func usedFolders(m *coordination.Machine) (folders []slotFolder) {
-	entries, _ := os.ReadDir(m.Data()) // a new machine has none
+	entries, _ := os.ReadDir(m.Data()) // a new machine has no data directory
 	for _, entry := range entries {
 		_, port, _ := strings.Cut(entry.Name(), "_")
 		if _, err := strconv.Atoi(port); err != nil {
@@ -79,8 +79,8 @@ func usedFolders(m *coordination.Machine) (folders []slotFolder) {
 	return folders
 }
 
-// findMember returns the folder that has a machine's member. Of several, it prefers that of the present address,
-// then that of the last start, and then the newest. If there is none, it returns that of the present address.
+// findMember returns the folder that has a machine's member. Of several, it prefers the folder for the present address,
+// then the one of the last start, and then the newest. If none has a member, it returns the folder for the present address.
 func findMember(m *coordination.Machine, last slotFolder) slotFolder {
 	folders := usedFolders(m)
 	switch {
@@ -127,7 +127,7 @@ func (r *run) settleMember() error {
 	return nil
 }
 
-// moveTo renames the folder. An unused one at the target is set aside, unless it has only a lock.
+// moveTo renames the folder. An unused folder at the target is set aside, unless it has only a lock.
 func (f slotFolder) moveTo(target slotFolder) error {
 	if err := os.Remove(target.path("lock")); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -168,6 +168,6 @@ func hasClusterData(m *coordination.Machine) bool {
 }
 
 func hasEntries(dir string) bool {
-	entries, _ := os.ReadDir(dir) // a missing directory has none
+	entries, _ := os.ReadDir(dir) // a missing directory counts as empty
 	return len(entries) > 0
 }

@@ -20,11 +20,11 @@ import (
 type endpoint struct {
 	bind   string
 	port   int
-	option string // that chooses the port
+	option string // the option that sets the port
 }
 
-// checkPorts returns an error unless a machine can listen on the ports of its agent and its member.
-// hosted is set if it has had the same slot before.
+// checkPorts returns an error unless a machine can listen on the ports of its agent and its member. hosted is set
+// if the machine has had the same slot before.
 func checkPorts(ctx context.Context, m *coordination.Machine, hosted bool) error {
 	if m.Port == m.CoordPort || m.Port == m.CoordPort+1 {
 		return fmt.Errorf("--port %d is one of the two ports of --coord_port %d", m.Port, m.CoordPort)
@@ -68,7 +68,7 @@ func takenByPeer(ctx context.Context, m *coordination.Machine) bool {
 	return tryListen(agentBind(m), m.CoordPort) != nil && len(peersAt(ctx, m, m.Slot())) > 0
 }
 
-// peersAt returns those of some slots at which other nodes of a machine's cluster answer.
+// peersAt returns the slots, among the given ones, at which other nodes of the machine's cluster answer.
 func peersAt(ctx context.Context, m *coordination.Machine, slots ...string) (found []string) {
 	certs, err := cert.Open(m.TLS())
 	if err != nil {

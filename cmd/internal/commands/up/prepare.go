@@ -25,20 +25,20 @@ const coordPort = 2379
 type step string
 
 const (
-	resume step = "resume" // nothing
-	create step = "create" // a cluster
-	join   step = "join"   // a cluster, with an invitation
-	gather step = "gather" // with the listed machines, which know the same secret
-	renew  step = "renew"  // its certificate, which has expired, with its own authority's key
-	rejoin step = "rejoin" // with an invitation if that works, because its certificate is not valid yet
+	resume step = "resume" // nothing to prepare
+	create step = "create" // create a cluster
+	join   step = "join"   // join a cluster, with an invitation
+	gather step = "gather" // form a cluster with the listed machines, which know the same secret
+	renew  step = "renew"  // renew the expired certificate, with the machine's own copy of the authority's key
+	rejoin step = "rejoin" // try to join again with an invitation, because the certificate is not valid yet
 )
 
-// state is what a machine has of a cluster.
+// state describes a machine's membership in a cluster.
 type state struct {
 	authority []byte    // the certificate of the cluster's authority; nil if the machine is in no cluster
-	expires   time.Time // when the machine's certificate does
+	expires   time.Time // when the machine's certificate expires
 	begins    time.Time // when that certificate becomes valid
-	founded   time.Time // when that of the authority does
+	founded   time.Time // when the authority's certificate becomes valid
 	key       bool      // whether it has the authority's key
 	removed   bool      // whether its certificate was revoked
 	joined    bool      // whether it has joined another machine's cluster, or has begun to
@@ -47,7 +47,7 @@ type state struct {
 	uncertified bool // whether it has the data of a cluster, but has lost its certificate
 }
 
-// next returns the step. i is the invitation, or nil if there is none.
+// next returns the step that a machine in this state needs. i is the invitation, or nil if there is none.
 func (s state) next(i *enroll.Invitation, now time.Time) (step, error) {
 	switch {
 	case s.authority == nil && i == nil && s.joined:
@@ -70,7 +70,7 @@ func (s state) next(i *enroll.Invitation, now time.Time) (step, error) {
 		return renew, nil
 	case now.Before(s.begins) && !s.key && i != nil:
 		return rejoin, nil
-	case now.Before(s.expires): // if it is not valid yet, the log says so, and the clock may be set later
+	case now.Before(s.expires): // a certificate that is not valid yet is only logged, because the clock may be set later
 		return resume, nil // also with an invitation, so that the command line can be used again
 	case s.key:
 		return renew, nil
@@ -222,7 +222,7 @@ func (r *run) prepare(ctx context.Context) (err error) {
 		if err = r.joinCluster(ctx, *invitation); err == nil {
 			return nil
 		}
-		// The wrong clock may be this machine's, and the invitation the one with which it has first joined.
+		// This machine's clock may be the wrong one, and the invitation may be left over from its first join.
 		fmt.Fprintln(r.stderr, "warning: this machine keeps its certificate, which is not valid yet: "+err.Error())
 	case gather:
 		return r.gather(ctx, s.authority == nil && !s.joined && !s.uncertified)
@@ -248,10 +248,9 @@ func (r *run) renew(ctx context.Context, before coordination.Machine) error {
 	if removed, err := r.checkIdentity(ctx, before); !removed {
 		return err
 	}
-	return r.prepare(ctx) // which now refuses, or joins as a new machine
+	return r.prepare(ctx) // starts over, and now either refuses or joins as a new machine
 }
 
-// directory returns the directory of the machine.
 func (r *run) directory() (string, error) {
 	if r.dir != "" {
 		return filepath.Abs(r.dir)
@@ -260,7 +259,7 @@ func (r *run) directory() (string, error) {
 	if target, err := filepath.EvalSymlinks(dir); err == nil {
 		return target, nil
 	}
-	if target, err := os.Readlink(dir); err == nil && !exists(dir) { // its disk may only be unmounted
+	if target, err := os.Readlink(dir); err == nil && !exists(dir) { // a dangling link: its disk may only be unmounted
 		return "", fmt.Errorf("this machine's directory %s is missing. If you have deleted it, also delete the link to it: rm %s", target, shell.Quote(dir))
 	}
 	return dir, nil
@@ -301,7 +300,7 @@ func (r *run) joinCluster(ctx context.Context, i enroll.Invitation) error {
 	return checkFounding(r.machine)
 }
 
-// settle records the machine with the address that located chooses, and moves there what is named after its address.
+// settle records the machine under the address that located chooses, and renames the files that are named after its address.
 func (r *run) settle(before string) error {
 	m, note, err := r.located(before)
 	if err != nil {

@@ -32,7 +32,7 @@ func (t *tool) revoke() error {
 	})
 }
 
-// checkRevoke returns an error if the cluster needs the running processes of the machine with a name.
+// checkRevoke returns an error if the cluster needs the running processes of the named machine.
 func (t *tool) checkRevoke(ctx context.Context, c coord.Coordinator, name string) error {
 	if present, err := issued.HasMachine(ctx, c, name); !present {
 		return err
@@ -66,12 +66,12 @@ If the machine will never return: jubatus machine remove --gone %[3]s
 To exclude it at once and accept the loss, as when it was stolen: jubatus cert remove --force %[3]s`, name, strings.Join(losses, ", and "), shell.Quote(name))
 }
 
-// hosted returns at how many addresses a process of a machine answers.
+// hosted counts the addresses at which a process of the named machine answers.
 func (t *tool) hosted(ctx context.Context, name string, addrs []string) int {
 	return len(slices.DeleteFunc(identify(ctx, t.cluster.TLS, addrs...), func(p peer) bool { return p.name != name }))
 }
 
-// onlyCopies describes the data that no running server has but those of a machine.
+// onlyCopies describes the data that, among the running servers, only those of the named machine have.
 func (t *tool) onlyCopies(ctx context.Context, c coord.Coordinator, name string) (losses []string, err error) {
 	configs, err := coord.ListConfigs(ctx, c)
 	if err != nil {
@@ -106,8 +106,8 @@ func (t *tool) onlyCopies(ctx context.Context, c coord.Coordinator, name string)
 	return losses, nil
 }
 
-// losesData reports whether some of a model's active servers may have the only copy of any data. keyed is
-// set if each key has only as many copies as the ring says.
+// losesData reports whether a subset of a model's active servers may have the only copy of any data. active and some are the
+// numbers of all active servers and of those in the subset. keyed is set if each key has only as many copies as the ring says.
 func losesData(m manifest.Manifest, keyed bool, active, some int) bool {
 	away := max(len(m.Roster)-active, 0)
 	return some > 0 && (some == active || keyed && some+away >= m.Ring.Copies)

@@ -17,7 +17,6 @@ import (
 	"github.com/jubatus/jubatus-go/visor/enroll"
 )
 
-// settings are the options of "jubatus up".
 type settings struct {
 	agent programs.Settings
 
@@ -34,25 +33,25 @@ type settings struct {
 	log                string
 	serverMemory       string
 
-	// For tests.
+	// These options are only for tests.
 	lifetime     time.Duration
 	replaceAfter time.Duration
 
 	declared []declaration
 }
 
-// scope says how long and for what an option applies. From lapsing on, options must be strings.
+// scope says how long and to what an option applies. Options with the scope lapsing or a later one must be strings.
 type scope int
 
 const (
-	once      scope = iota // the machine's directory records the result
-	ofProcess              // it applies to this process, also when that continues in the background
+	once      scope = iota // the option applies once, and the machine's directory records the result
+	ofProcess              // the option applies to this process, also when it continues in the background
 
-	lapsing // it also needs to be given at each start, and a start that lacks it says so
+	lapsing // the option must be given at each start, and a start that lacks it warns
 
-	// Forgetting one of these options would silently weaken the machine, so it applies until it is given again.
+	// The option applies until it is given again, because forgetting it would silently weaken the machine.
 	remembered
-	ofServers // it is also remembered, and all servers get their option of the same name
+	ofServers // the option is remembered, and also passed to all servers under the same name
 )
 
 // untilReset ends the help of a remembered option whose default is empty.
@@ -140,8 +139,8 @@ func (d declaration) isDefault() bool {
 	return *f.Destination == f.Value
 }
 
-// recorded returns the options that the machine's directory records: the lapsing and remembered ones, and those that
-// the same start needs besides them and --dir.
+// recorded returns the options that the machine's directory records: the lapsing and remembered ones, and any
+// others that are needed, besides --dir, to start the same way again.
 func (s *settings) recorded() map[string]string {
 	all := s.values(lapsing)
 	for _, d := range s.declared {

@@ -79,7 +79,7 @@ func (t *tool) addToken() error {
 	return err
 }
 
-// newToken adds the token that the options describe, for some models or else for all.
+// newToken adds the token that the options describe, for the given models, or for all if there are none.
 func (t *tool) newToken(models ...string) (name, secret string, err error) {
 	add := token.Token{Name: t.cli.String("name"), Role: role.Parse(t.cli.String("role"))}
 	if add.Models, err = token.NewModels(models...); err != nil {
@@ -134,7 +134,7 @@ func awaitTokens(ctx context.Context, c coord.Coordinator, network diagnosis.Gat
 	}
 }
 
-// anyOutdated reports whether any gateway has other tokens than those with a digest.
+// anyOutdated reports whether the digest of any gateway's tokens differs from the given one.
 func anyOutdated(statuses map[string]map[string]string, digest string) bool {
 	for _, status := range statuses {
 		if status[token.DigestKey] != digest {
@@ -153,7 +153,7 @@ func (t *tool) removeToken() error {
 	})
 }
 
-// unusedName returns the role with the first number that no token has.
+// unusedName returns a name for a new token: the role, with the first number that is not in use.
 func unusedName(role string, all []token.Token) string {
 	used := make(map[string]bool)
 	for _, t := range all {

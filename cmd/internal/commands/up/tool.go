@@ -14,10 +14,10 @@ import (
 type tool struct {
 	cli     *cli.Context
 	args    []string
-	cluster connect.Cluster // is set by locate
+	cluster connect.Cluster // set by locate
 }
 
-// action returns the function that executes such a command.
+// action adapts a method of tool to the function that executes a command.
 func action(do func(*tool) error) func(*cli.Context, []string) error {
 	return func(c *cli.Context, args []string) error { return do(&tool{cli: c, args: args}) }
 }

@@ -57,10 +57,10 @@ type run struct {
 
 	machine *coordination.Machine
 	secret  string          // may be empty
-	list    []ensemble.Slot // of --cluster
+	list    []ensemble.Slot // the machines in --cluster
 	removed bool            // whether the machine was removed from its cluster
 
-	lastFolder slotFolder // of the member, at the machine's last start
+	lastFolder slotFolder // the member's folder at the machine's last start
 
 	addressNote string // what the user should know about the address that was chosen, or empty
 

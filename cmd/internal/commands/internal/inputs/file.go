@@ -44,7 +44,7 @@ func FileFlags() []cli.Flag {
 	}
 }
 
-// choices has the name of each option with fixed values, followed by these.
+// choices has a row for each option with fixed values: the option's name, and then the values.
 var choices = [][]string{
 	{"header", "yes", "no"}, {"quotes", "double", "backslash", "yes", "no"}, {"decimal", "point", "comma"}, {"bad-lines", "error", "skip"},
 }
@@ -98,7 +98,7 @@ func Interruptible(parent context.Context) (context.Context, func()) {
 // overloadLimit is how long a command retries a call that an overloaded server has refused.
 const overloadLimit = 5 * time.Minute
 
-// Patience returns how to retry such calls for the rows of a file, until a context ends. It warns once.
+// Patience returns the policy for retrying calls that an overloaded server refuses, until ctx ends. It warns once.
 func Patience(ctx context.Context, warnings io.Writer) retry.Policy {
 	var once sync.Once
 	return retry.Policy{Limit: overloadLimit, Stop: ctx.Done(), Notify: func(err error) {

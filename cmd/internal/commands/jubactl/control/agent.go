@@ -12,13 +12,12 @@ import (
 	"github.com/jubatus/jubatus-go/visor"
 )
 
-// askTimeout limits calls with optional results.
+// askTimeout limits the calls whose failure does not fail the command.
 const askTimeout = 3 * time.Second
 
 // agent is a connection to a process agent.
 type agent struct{ client *rpc.Client }
 
-// withAgent calls an agent.
 func (c *Control) withAgent(id coord.Identity, do func(agent) error) error {
 	client := rpc.NewClient(id.Addr(), c.connection())
 	defer client.Close()
@@ -45,8 +44,7 @@ type refused int
 
 func (r refused) Error() string { return fmt.Sprint(int(r)) }
 
-// children returns the processes of an agent, or none if it is the original's,
-// which does not have the method.
+// children returns the processes of an agent. The original's agent lacks that method, so the result is empty for it.
 func (a agent) children(ctx context.Context) ([]visor.Child, error) {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()

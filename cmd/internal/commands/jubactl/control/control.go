@@ -26,7 +26,7 @@ import (
 type Control struct {
 	Coordinator coord.Coordinator
 	Program     string // the program of the servers, such as jubaclassifier
-	Type, Name  string // of the cluster
+	Type, Name  string // the cluster's type and name
 
 	// Timeout limits calls that return at once. WaitTimeout limits calls that
 	// wait until processes have ended, and the wait until a server is active.
@@ -44,7 +44,7 @@ var ErrFailed = errors.New("something failed")
 // ErrNoServer is returned if there is no agent or server for an action.
 var ErrNoServer = errors.New("no server")
 
-// resolved returns a copy with the name of the cluster that answers for this one's. They differ after a promotion.
+// resolved returns a copy whose Name is the cluster that currently serves c.Name. The two differ after a promotion.
 func (c *Control) resolved(ctx context.Context) (_ *Control, err error) {
 	cluster := *c
 	cluster.Name, err = wanted.Resolve(ctx, c.Coordinator, c.Type, c.Name)
@@ -72,7 +72,7 @@ func (c *Control) Start(ctx context.Context, total int, o visor.StartOptions) er
 	}
 	o.ProgramName, o.Name = c.Type, c.target()
 
-	var warnings []string // are logged last, so that they do not interrupt a line of the output
+	var warnings []string // logged last, so that they do not interrupt a line of the output
 	err = c.eachAgent(agents, visor.MethodStart, total, func(a agent, share int) error {
 		err := a.do(ctx, visor.MethodStart, visor.AppendStart(nil, c.target(), uint32(share), o))
 		if err == nil && share > 0 {
@@ -108,7 +108,6 @@ func (c *Control) agents(ctx context.Context, verb string) ([]coord.Identity, er
 	return agents, err
 }
 
-// eachAgent does something with every agent.
 func (c *Control) eachAgent(agents []coord.Identity, verb string, total int, do func(a agent, share int) error) error {
 	var failed error
 	shares := spread(total, len(agents))
@@ -166,7 +165,7 @@ func (c *Control) connection() rpc.ClientOptions {
 	return rpc.ClientOptions{Timeout: c.WaitTimeout, ConnectTimeout: c.Timeout, TLS: c.Certs.Client}
 }
 
-// beginSave makes the servers share their updates, and returns the number of their next save with an id, or 0.
+// beginSave makes the servers share their updates. It returns the sequence number for their next save under id, or 0.
 func (c *Control) beginSave(ctx context.Context, servers []coord.Identity, id string) uint64 {
 	number := saverecord.Store{Coordinator: c.Coordinator, Type: c.Type, Name: c.Name}.Next(ctx, id)
 	if number == 0 || len(servers) == 1 {
@@ -181,7 +180,7 @@ func (c *Control) beginSave(ctx context.Context, servers []coord.Identity, id st
 	return number
 }
 
-// file calls save or load of one server.
+// file calls the method save or load on one server.
 func (c *Control) file(ctx context.Context, server coord.Identity, method string, params []byte) error {
 	client := rpc.NewClient(server.Addr(), c.connection())
 	defer client.Close()

@@ -13,9 +13,9 @@ import (
 type Status struct {
 	Type    string    `json:"type"`
 	Name    string    `json:"name"`
-	Proxies []string  `json:"proxies"` // of the type
-	Visors  []string  `json:"visors"`  // of all clusters
-	Servers []string  `json:"servers"` // registered
+	Proxies []string  `json:"proxies"` // all proxies of the cluster's type
+	Visors  []string  `json:"visors"`  // all agents, whatever clusters they run
+	Servers []string  `json:"servers"` // registered servers
 	Actives []string  `json:"actives"` // servers whose model is current
 	Failed  []Failure `json:"failed"`  // processes that agents could not keep running
 }
@@ -26,7 +26,7 @@ type Failure struct {
 	Server string `json:"server"`
 	Error  string `json:"error"` // how it ended last
 
-	Output string `json:"output"` // its last lines then
+	Output string `json:"output"` // its last lines of output before that
 }
 
 // Count contains the numbers of processes of a cluster.
@@ -35,7 +35,7 @@ type Count struct {
 	Name    string `json:"name"`
 	Nodes   int    `json:"nodes"`
 	Actives int    `json:"actives"`
-	Proxies int    `json:"proxies"` // of the type, for all its clusters
+	Proxies int    `json:"proxies"` // all proxies of the type, which its clusters share
 }
 
 // Known reports whether the cluster has any processes or a configuration.

@@ -17,11 +17,11 @@ import (
 
 // storage is what an agent says about the state directories of its servers.
 type storage struct {
-	unsupported bool   // it is the original's agent
-	problem     string // why servers cannot use them; empty if nothing is known
+	unsupported bool   // whether this is the original's agent, which has no state directories
+	problem     string // why servers cannot use state directories; empty if no problem is known
 }
 
-// storage asks the agent. If that does not answer, the command itself reports it.
+// storage asks the agent about its state directories. Errors are ignored, because the command's own call reports them.
 func (a agent) storage(ctx context.Context) storage {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
@@ -66,7 +66,7 @@ func causeOfLoss(agent storage, status map[string]string) string {
 	switch {
 	case agent.problem != "":
 		return "its agent cannot write state directories: " + agent.problem
-	case status["mixer"] == "": // it has not answered, or is starting
+	case status["mixer"] == "": // the server has not answered, or is starting
 		return ""
 	case status["mixer"] != visor.DefaultStartOptions().Mixer:
 		return "servers with " + status["mixer"] + " have no state directory"
@@ -77,8 +77,8 @@ func causeOfLoss(agent storage, status map[string]string) string {
 	}
 }
 
-// shareWeights runs a MIX on a weight server without a state directory. On ZooKeeper, that engine starts none by
-// itself, not even when it stops, because a MIX would crash the original's servers. A restart involves none of these.
+// shareWeights runs a MIX on a weight server without a state directory. On ZooKeeper, that engine never starts a MIX by itself,
+// not even when it stops, because a MIX would crash the original's servers. A rolling restart involves no original servers.
 func (c *Control) shareWeights(ctx context.Context, server coord.Identity) {
 	if c.Type != "weight" || c.serverStatus(ctx, server)["state"] != "" {
 		return

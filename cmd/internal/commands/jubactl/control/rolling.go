@@ -13,7 +13,6 @@ import (
 	"github.com/jubatus/jubatus-go/visor"
 )
 
-// pollPeriod is how often a state without notifications is polled.
 const pollPeriod = 200 * time.Millisecond
 
 // Restart restarts the servers one after the other through their agents. It
@@ -88,8 +87,7 @@ func (c *Control) restart(ctx context.Context, step step) error {
 	})
 }
 
-// awaitActive waits until a server is active in another session than that of
-// its previous process.
+// awaitActive waits until a server is active in a new coordination session. before is the session of its previous process.
 func (c *Control) awaitActive(ctx context.Context, a agent, id coord.Identity, before string) error {
 	ctx, cancel := context.WithTimeout(ctx, c.WaitTimeout)
 	defer cancel()
@@ -137,7 +135,7 @@ func (c *Control) givenUp(ctx context.Context, a agent, id coord.Identity) error
 	return nil
 }
 
-// owner returns the session to which a node belongs, or "" if there is no node.
+// owner returns the session that owns a node of the coordination tree, or "" if the node does not exist.
 func (c *Control) owner(ctx context.Context, path string) (string, error) {
 	node, err := c.Coordinator.Get(ctx, path)
 	if errors.Is(err, coord.ErrNoNode) {
@@ -150,9 +148,8 @@ func (c *Control) members(ctx context.Context, path string) ([]coord.Identity, e
 	return coord.FetchNodes(ctx, c.Coordinator, path)
 }
 
-// StopServer stops one server: through the agent that runs it, or, if there is none,
-// by deleting its node, which stops every server. If Program, Type or Name are not
-// empty, the server must belong to that cluster.
+// StopServer stops one server: through the agent that runs it, or, if there is none, by deleting its registration,
+// which makes any server exit. If Program, Type or Name are not empty, the server must belong to that cluster.
 func (c *Control) StopServer(ctx context.Context, id coord.Identity) error {
 	owners, err := c.owners(ctx)
 	if err != nil {
@@ -197,7 +194,7 @@ func (c *Control) dismiss(ctx context.Context, id coord.Identity) error {
 	return nil
 }
 
-// find looks for the node of a server.
+// find returns the path of a server's registration in the coordination tree.
 func (c *Control) find(ctx context.Context, id coord.Identity) (path string, err error) {
 	all, err := List(ctx, c.Coordinator)
 	if err != nil {
