@@ -34,7 +34,7 @@ func (p *process) settleAccess() error {
 		p.access.VerifyAccount = account.Verify
 	}
 	if p.certs != nil {
-		p.Coordination.TLS = p.certs.Dir() // for a daemon, which has another working directory
+		p.Coordination.TLS = p.certs.Dir() // an absolute path, because a daemon has another working directory
 		if !p.restricted() {               // an open process might be exposed by a firewall without rules for IPv6
 			p.bind = daemon.All
 		}
@@ -62,7 +62,7 @@ func (r *agent) auditCommands(o *visor.Options) {
 	connected := o.Connected
 
 	o.Connected = func(ctx context.Context, c coord.Coordinator) {
-		// This precedes the report that the machine is ready, so that the first command is recorded.
+		// Auditing is enabled before the machine is reported ready, so that the first command is recorded.
 		_ = audit.Enable(ctx, c) // the follower tries again, and logs the error
 
 		var following sync.WaitGroup

@@ -28,7 +28,7 @@ func Address(text string) (string, error) {
 	return strings.ToLower(text), nil
 }
 
-// interfaceAddr returns the address of a network interface, one of IPv4 if it has one.
+// interfaceAddr returns the address of a network interface. It prefers IPv4.
 func interfaceAddr(name string) (string, error) {
 	failed := config.RuntimeError("Failed to get IP address from interface")
 	ifi, err := net.InterfaceByName(name)
@@ -54,13 +54,12 @@ func defaultAddr() (string, error) {
 	return "", errors.New("this machine has no IP address")
 }
 
-// best returns the first IPv4 address other than 127.0.0.1, or else the first global one of IPv6, or
-// else a loopback address.
+// best returns the first IPv4 address other than 127.0.0.1, or else the first global IPv6 address, or else a loopback address.
 func best(addrs []net.Addr) (string, bool) {
 	var found netip.Addr
 	top := 0
 	for _, text := range addrs {
-		prefix, _ := netip.ParsePrefix(text.String()) // the address is invalid then
+		prefix, _ := netip.ParsePrefix(text.String()) // after an error, the prefix is invalid
 		a, rank := prefix.Addr().Unmap(), 0
 		switch {
 		case a.Is4() && a != netip.AddrFrom4([4]byte{127, 0, 0, 1}):

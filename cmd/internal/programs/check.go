@@ -142,8 +142,8 @@ func writable(dir string) error {
 	return nil
 }
 
-// appendable returns an error if a file can neither be written nor created. An empty path is valid, and so is
-// one whose directory will exist once the directory planned does.
+// appendable returns an error if a file can neither be written nor created. An empty path is valid, and so is a
+// path whose directory is created together with the directory in planned.
 func appendable(path, planned string) error {
 	if path == "" {
 		return nil
@@ -165,7 +165,7 @@ func appendable(path, planned string) error {
 	return nil
 }
 
-// contains reports whether a path is a directory, or is within it. An empty path is in none.
+// contains reports whether path is dir or is within it. It is false for an empty path.
 func contains(dir, path string) bool {
 	absoluteDir, dirErr := filepath.Abs(dir)
 	absolute, pathErr := filepath.Abs(path)

@@ -14,10 +14,10 @@ import (
 // CheckpointCommand is the name of the hidden command that writes a checkpoint for a server.
 const CheckpointCommand = "checkpoint"
 
-// startCheckpoint starts this program as another process, which writes a checkpoint in a
-// state directory for the server with the given id, and waits for it.
+// startCheckpoint runs this program as a child process, which writes a checkpoint in the state directory of the
+// server with the given id, and waits for it.
 func startCheckpoint(ctx context.Context, dir, id string) error {
-	self := "/proc/self/exe" // the program may have been replaced since
+	self := "/proc/self/exe" // works even if the executable has been replaced since the start
 	if _, err := os.Stat(self); err != nil {
 		if self, err = os.Executable(); err != nil {
 			return fmt.Errorf("start a process: %w", err)
@@ -29,7 +29,7 @@ func startCheckpoint(ctx context.Context, dir, id string) error {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // Ctrl-C is only for the server
 	var message strings.Builder
 	cmd.Stderr = &message
-	input, err := cmd.StdinPipe() // which closes when this process ends
+	input, err := cmd.StdinPipe() // the pipe closes when this process ends, which the child notices
 	if err != nil {
 		return fmt.Errorf("start a process: %w", err)
 	}

@@ -14,7 +14,8 @@ var clientExpiry = metrics.Gauge("jubatus_client_expiry_timestamp_seconds",
 	"When a client's credential expires: its token, or the last certificate with its name. Only jubatus up has it.",
 	"credential", "name")
 
-// credentials returns those of the clients of "jubatus up", or none while the coordination service does not answer.
+// credentials returns the expiring credentials of the clients of "jubatus up", or none while the coordination
+// service does not answer.
 func (p *process) credentials(ctx context.Context, limit time.Duration) ([]diagnosis.Credential, error) {
 	c := p.up.coordinator.Load()
 	if c == nil || !(*c).Session().Valid {

@@ -36,7 +36,7 @@ type report struct {
 	Outcome outcome `json:"outcome"`
 	Reason  string  `json:"reason,omitempty"`
 
-	pid int // of a daemon that continues
+	pid int // the daemon's process id, if it continues to run
 }
 
 // stopHint tells the user how to stop a daemon.
@@ -48,7 +48,7 @@ type outcome string
 
 const (
 	serving outcome = "serving"
-	waiting outcome = "waiting" // for example for machines that have not been started
+	waiting outcome = "waiting" // the daemon is waiting, for example for machines that have not been started
 	failed  outcome = "failed"
 )
 

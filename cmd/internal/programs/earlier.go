@@ -13,16 +13,17 @@ import (
 	"github.com/jubatus/jubatus-go/learner/disk/journal"
 )
 
-// Each content of a model file gets a home of its own, so a file that is learned again every night leaves one behind
-// each time. This file deletes those that have nothing but a copy of such an earlier content.
+// Each content of a model file gets a home directory of its own, so a file that is retrained every night leaves one
+// behind each time. This file deletes the home directories that hold nothing but a copy of such an earlier content.
 
-// sourceFile, in a home, has the path of the model file. Its time is that of the last start. A home without it stays.
+// sourceFile, in a home directory, has the path of the model file. Its modification time is the time of the last
+// start. A home directory without it is never deleted.
 const sourceFile = "source"
 
 // noteSource records that a server starts in this home with the model file at an absolute path.
 func (h home) noteSource(model string) error {
 	if _, noted := h.source(); h.continues && noted.IsZero() {
-		return nil // an earlier release has made the home
+		return nil // a home directory without a sourceFile never gets one
 	}
 	return files.Replace(filepath.Join(h.path, sourceFile), []byte(model))
 }
@@ -43,7 +44,7 @@ func (h home) source() (model string, noted time.Time) {
 	return string(text), info.ModTime()
 }
 
-// pruneEarlier limits the other homes of a model file in which nothing was learned or saved.
+// pruneEarlier deletes surplus home directories of a model file's earlier contents, if nothing was learned or saved in them.
 func (h home) pruneEarlier(model string) error {
 	var earlier []string
 	started := map[string]time.Time{}
@@ -67,7 +68,7 @@ func (h home) pruneEarlier(model string) error {
 func (h home) hasUserFiles() bool {
 	entries, err := os.ReadDir(h.path)
 	return err != nil || slices.ContainsFunc(entries, func(e os.DirEntry) bool {
-		isRotatedLog := strings.HasPrefix(e.Name(), "log-2") // followed by the rest of a time
+		isRotatedLog := strings.HasPrefix(e.Name(), "log-2") // the 2 begins the year of a timestamp
 		return !isRotatedLog && !slices.Contains([]string{"state", "log", sourceFile}, e.Name())
 	})
 }

@@ -27,14 +27,14 @@ const (
 	gatewayPause = 5 * time.Second
 	// gatewayIdle is how long the gateway keeps a connection without calls.
 	gatewayIdle = 5 * time.Minute
-	// gatewayPoolIdle is the same for its connections to servers.
+	// gatewayPoolIdle is how long the gateway keeps an idle connection to a server.
 	gatewayPoolIdle = 5 * time.Second
 	// joinLimit is how long a new machine waits for what its gateway needs. It checks after each joinPause.
 	joinLimit, joinPause = time.Minute, 50 * time.Millisecond
 )
 
-// withGateway makes the agent run the gateway from its start, whether or not the coordination service
-// answers. Then o.Connected must call the returned function before it ends, to wait for the gateway.
+// withGateway makes the agent run the gateway from its start, whether or not the coordination service answers.
+// o.Connected must call the returned function before it returns, to wait until the gateway has stopped.
 func (r *agent) withGateway(o *visor.Options, started chan<- error) (wait func()) {
 	var running sync.WaitGroup
 	open := o.Open
@@ -98,7 +98,7 @@ func (r *agent) runGateway(ctx context.Context, c coord.Coordinator, started cha
 	}
 }
 
-// routesFile exists once the gateway has read all models.
+// routesFile returns the path of a file that exists once the gateway has read all models.
 func (r *agent) routesFile() string { return filepath.Join(r.machineDir(), "routes.json") }
 
 func (r *agent) hasRoutes() bool {
@@ -129,7 +129,7 @@ func (r *agent) hasCredentials(ctx context.Context, c coord.Coordinator) bool {
 
 func (r *agent) gateway(c coord.Coordinator, view proxy.View, bind string, serving func()) *proxy.Proxy {
 	overview := r.overview()
-	overview.Log = nil // the agent shows the lines of the process
+	overview.Log = nil // the agent already shows this process's log
 	return proxy.New(proxy.Options{
 		View: view, Coordinator: c, Program: "gateway", Version: version.Protocol,
 		Addr: r.addr, Bind: bind, Port: r.up.Gateway,

@@ -18,8 +18,8 @@ import (
 // home is the folder of "jubatus serve" with the state of a server, its configuration and its saved models.
 type home struct {
 	path      string
-	continues bool // whether the server keeps the state that it has
-	replaces  bool // whether the server puts that aside instead
+	continues bool // whether the server continues with the existing state
+	replaces  bool // whether the server puts the existing state aside instead
 }
 
 func (h home) state() string { return filepath.Join(h.path, "state") }
@@ -28,10 +28,10 @@ func (h home) state() string { return filepath.Join(h.path, "state") }
 const asideTime = "20060102T150405.000000"
 
 // setAside returns the folders that --fresh has put aside, beginning with the oldest.
-func (h home) setAside() []string { return files.Copies(h.path+".2", files.PreviousSuffix) } // followed by the rest of a time
+func (h home) setAside() []string { return files.Copies(h.path+".2", files.PreviousSuffix) } // the 2 begins the year of a timestamp
 
-// chooseHome returns the folder with a name, and changes nothing. While another server uses that, and from
-// then on, a server has a folder for its port.
+// chooseHome returns the folder with the given name, without creating it. If another server uses that folder, this
+// server gets one for its port instead, and keeps that from then on.
 func chooseHome(name string, port int, fresh bool) (home, error) {
 	base, err := files.StateDir()
 	if err != nil {
@@ -51,11 +51,11 @@ func chooseHome(name string, port int, fresh bool) (home, error) {
 	return h, nil
 }
 
-// checkOutside returns an error if create would move or delete one of some paths.
+// checkOutside returns an error if create would move or delete one of the paths.
 func (h home) checkOutside(paths ...string) error {
 	for _, path := range paths {
 		for _, folder := range append(h.setAside(), h.path) {
-			_ = resolve(&folder) // one that is missing stays as it is
+			_ = resolve(&folder) // a missing folder keeps its path
 			if h.replaces && contains(folder, path) {
 				return fmt.Errorf("--fresh could remove %s: copy it out of %s first", path, folder)
 			}
@@ -64,7 +64,8 @@ func (h home) checkOutside(paths ...string) error {
 	return nil
 }
 
-// create makes the folder. One that it replaces is put aside, and can displace earlier ones, but never much larger ones.
+// create makes the folder. A folder that it replaces is put aside. That can evict folders that were put aside
+// earlier, but never much larger ones.
 func (h home) create() error {
 	if h.replaces {
 		aside := h.path + "." + time.Now().UTC().Format(asideTime) + files.PreviousSuffix
@@ -93,15 +94,15 @@ func learnedSize(path string) (size int64) {
 // inUse reports whether a server has locked the state directory.
 func (h home) inUse() bool { return files.Locked(filepath.Join(h.state(), "lock")) }
 
-// configFile returns a file with the configuration of the model in a state directory. If that has no
-// model yet, it is the starter, which differs between releases.
+// configFile returns a file with the configuration of the model in a state directory. If the directory has no
+// model yet, the file has this release's starter configuration.
 func (h home) configFile(typ, state string) (string, error) {
 	text, continues := storedConfig(typ, state)
 	if !continues {
 		text, _ = docs.Starter(typ)
 	}
 	path := filepath.Join(h.path, "config.json")
-	if state != h.state() { // servers with other directories share this folder
+	if state != h.state() { // servers with other state directories share this folder
 		path = filepath.Join(h.path, fmt.Sprintf("config-%.8x.json", sha256.Sum256(text)))
 	} else if edited, err := os.ReadFile(path); err == nil && continues {
 		if v, err := config.Parse(edited); err == nil && durable.Keeps(typ, string(text), v) {

@@ -28,7 +28,7 @@ func (r *server) declareModelLimits(o *option.Set) {
 	o.IntVar(&r.maxModels, "max_models", 0, "maximum number of saved models; 0: no limit", saves.DefaultMax, option.Min(0))
 }
 
-// requestShare is the part of the memory that requests and replies may use.
+// requestShare limits the memory of requests and replies to 1/requestShare of the process's limit.
 const requestShare = 4
 
 // settleMemory determines the limits for clients.
@@ -79,8 +79,8 @@ func defaultMaxModel(limit, available int64, cluster bool) int64 {
 // machineOverhead is the memory that the agent of "jubatus up", its gateway and its member need.
 const machineOverhead = 80 << 20
 
-// serverLimits returns the options that make a server leave the memory for these. available is as in
-// defaultMaxModel. There are none if the user has set a limit.
+// serverLimits returns the options that make a server leave machineOverhead free. available is as in
+// defaultMaxModel. The result is empty if set is true, which means that the user has set a limit.
 func serverLimits(available int64, set bool) []string {
 	if set || available == 0 {
 		return nil
@@ -143,8 +143,8 @@ func parseSize(text string) (int64, error) {
 	return int64(size), nil
 }
 
-// orNone returns a limit as packages rpc and learner expect it: there, 0 is a default, and
-// negative means none.
+// orNone converts a limit to the convention of packages rpc and learner, where 0 means the default and a negative
+// value means no limit.
 func orNone[T int | time.Duration](limit T) T {
 	if limit == 0 {
 		return -1

@@ -12,11 +12,11 @@ import (
 	"github.com/jubatus/jubatus-go/internal/files"
 )
 
-// A machine whose host name has a new IP address starts its servers only when the others reach it. Before, their
-// updates would bypass these servers, which would answer the local gateway with outdated rows, and count as back
-// in a rolling restart.
+// A machine whose host name has a new IP address starts its servers only when the others reach it. Until then, the
+// other machines' updates would bypass these servers, which would answer the local gateway with outdated rows, and
+// count as back in a rolling restart.
 
-// dnsLimit ends that wait. The DNS of Kubernetes caches answers for up to 30 seconds.
+// dnsLimit limits the wait until other machines reach this one. The DNS of Kubernetes caches answers for up to 30 seconds.
 const dnsLimit = 45 * time.Second
 
 // addressFile, in the machine's directory, has the IP address at which the others have last reached it.
@@ -26,7 +26,7 @@ const addressFile = "last-ip"
 // called when the agent is connected. It closes the channel as soon as the other machines reach this one.
 func (r *agent) awaitingDNS() (reachable <-chan struct{}, confirm func(context.Context, coord.Coordinator)) {
 	file := filepath.Join(r.machineDir(), addressFile)
-	last, _ := os.ReadFile(file) // without one, caches may still deny that the name exists
+	last, _ := os.ReadFile(file) // a missing file also means waiting, because caches may still deny that the name exists
 	ip, err := defaultAddr()
 	if err != nil || ip == string(last) || net.ParseIP(r.addr) != nil {
 		return nil, func(context.Context, coord.Coordinator) {}

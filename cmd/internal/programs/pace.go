@@ -38,5 +38,5 @@ func adjustGC(before int) {
 	if percent != before {
 		debug.SetGCPercent(percent)
 	}
-	runtime.AddCleanup(new(*int), adjustGC, percent) // which the next collection runs
+	runtime.AddCleanup(new(*int), adjustGC, percent) // the next garbage collection runs this cleanup
 }

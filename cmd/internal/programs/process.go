@@ -43,16 +43,16 @@ type process struct {
 	stdout, stderr io.Writer
 	log            *logging.Log
 	logger         *slog.Logger           // discards lines until the log is open
-	recent         *activity.Log          // what logger has written
+	recent         *activity.Log          // the recent lines of logger
 	files          os.FileMode            // permissions of new models and logs
 	starter        *starter               // nil unless this is a daemon
 	daemonPID      int                    // of the daemon that this process has started, or 0
 	up             *Up                    // nil unless this is "jubatus up"
-	listed         func() running.Process // describes it for "jubatus status"; nil unless this is "jubatus serve", "jubatus up" or its server
+	listed         func() running.Process // describes the process for "jubatus status"; nil unless it is "jubatus serve", "jubatus up" or its server
 	printed        bool                   // whether fail has printed why the process ends
 	private        bool                   // whether it refuses other accounts of this computer even without certificates
 	access         access.Settings
-	limit          int64 // of the process's memory in bytes; 0 if it is not known
+	limit          int64 // the process's memory limit in bytes; 0 if it is not known
 	limits         rpc.Limits
 
 	addr     string // the process's own address, without the port
@@ -157,7 +157,7 @@ func (p *process) configureLog() error {
 	switch p.log, err = logging.Open(p.LogConfig, p.files, p.logVariable); {
 	case err == logging.ErrEmpty:
 		return p.unlogged(&config.FileError{Path: p.LogConfig, Err: config.RuntimeError(err.Error())})
-	case errors.Is(err, logging.ErrEmpty): // it cannot be read
+	case errors.Is(err, logging.ErrEmpty): // the file is empty or cannot be read
 		return p.unlogged(&config.FileError{Path: p.LogConfig, Err: config.RuntimeError(logging.ErrEmpty.Error()), Cause: err})
 	case err != nil:
 		return p.fail(logging.ErrNoAppender.Error()+"\n"+err.Error(), 1)
@@ -297,7 +297,7 @@ func (p *process) open(ctx context.Context, host bool) (coord.Coordinator, error
 	return coordination.Open(ctx, o)
 }
 
-// collectors returns the figures that only this package has.
+// collectors returns the metrics that only this package has.
 func (p *process) collectors() []prometheus.Collector {
 	return []prometheus.Collector{metrics.Collector(func(set metrics.Set) {
 		if h := p.host.Load(); h != nil {

@@ -71,7 +71,6 @@ func (r *proxyServer) check() error {
 	return r.checkLogDir()
 }
 
-// main runs the proxy.
 func (r *proxyServer) main() error {
 	if r.Daemon {
 		return r.background()
@@ -80,7 +79,6 @@ func (r *proxyServer) main() error {
 	return r.untilSignal(r.serve)
 }
 
-// logStartup logs the settings.
 func (r *proxyServer) logStartup() {
 	var b strings.Builder
 	fmt.Fprintf(&b, "starting %s %s RPC server at %s:%d", r.program, version.Protocol, r.addr, r.Port)

@@ -12,14 +12,13 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
-// A process takes no part in a cluster while that has a release before version.OldestPeer. It waits instead of exiting,
-// because the entry of a crashed machine stays until its session expires, and because it may host a member of etcd
-// that the others need.
+// A process takes no part in a cluster while a peer runs a release before version.OldestPeer. It waits instead of
+// exiting, because the entry of a crashed machine stays until its session expires, and because it may host a
+// member of etcd that the others need.
 
-// releasesPause is the time between two checks of the releases in a cluster.
 const releasesPause = time.Second
 
-// awaitReleases repeats check while that returns version.ErrTooOld. It logs each new reason, and passes it to refused.
+// awaitReleases retries check while it returns version.ErrTooOld. It logs each new reason, and passes it to refused.
 func (p *process) awaitReleases(ctx context.Context, check func() error, refused func(error)) error {
 	logged := ""
 	for {
@@ -39,7 +38,7 @@ func (p *process) awaitReleases(ctx context.Context, check func() error, refused
 	}
 }
 
-// awaitPeers is awaitReleases for a server of the model with a name, or for a proxy, whose name is empty.
+// awaitPeers is awaitReleases for a server of the named model, or for a proxy, whose name is empty.
 func (p *process) awaitPeers(ctx context.Context, c coord.Coordinator, typ, name string, refused func(error)) error {
 	check := func() error {
 		if err := fleet.CheckMachines(ctx, c, ""); err != nil {

@@ -14,7 +14,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine/config/itemsconfig"
 )
 
-// connect connects a server to its cluster. A test only reads from that.
+// connect connects a server to its cluster. A configuration test only reads from the cluster.
 func (r *server) connect(ctx context.Context) (coord.Coordinator, error) {
 	c, err := r.open(ctx, !r.configTest)
 	if err != nil || !r.replaceConfig || r.configTest {
@@ -26,8 +26,8 @@ func (r *server) connect(ctx context.Context) (coord.Coordinator, error) {
 	return c, nil
 }
 
-// replace stores the server's configuration in place of another one, as soon as no server uses that.
-// Meanwhile, the process hosts its part of the coordination service.
+// replace stores the server's configuration in place of a different one, as soon as no server uses the old one.
+// While it waits, the process hosts its part of the coordination service.
 func (r *server) replace(ctx context.Context, c coord.Coordinator) error {
 	given, err := os.ReadFile(r.configPath)
 	if err != nil {

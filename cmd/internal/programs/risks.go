@@ -27,7 +27,7 @@ func (p *process) risks(ctx context.Context, limit time.Duration) ([]activity.Ri
 		return nil, nil
 	}
 
-	// A frozen member uses up the time of the survey, so the models get their own.
+	// A frozen member uses up the survey's timeout, so reading the models has a timeout of its own.
 	surveying, cancel := context.WithTimeout(ctx, riskLimit)
 	defer cancel()
 	slots, _ := ensemble.ParseSlots(p.location.Cluster) // the agent has connected to them
@@ -42,7 +42,8 @@ func (p *process) risks(ctx context.Context, limit time.Duration) ([]activity.Ri
 	return diagnosis.Risks(reading, *c, clusters, survey, diagnosis.Probes{})
 }
 
-// reportRisks sets the metric for each risk. That of coordination also exists if it is 0, but not if it is unknown.
+// reportRisks sets the metric for each risk. The metric for the coordination service is also set if it is 0, but
+// not if it is unknown.
 func (p *process) reportRisks(set metrics.Set) {
 	risks, err := p.risks(context.Background(), riskLimit)
 	if err != nil {
@@ -52,7 +53,7 @@ func (p *process) reportRisks(set metrics.Set) {
 
 	coordination := false
 	for _, risk := range risks {
-		if risk.Cost == activity.CostFault { // the affected process has a metric for it
+		if risk.Cost == activity.CostFault { // the affected process reports a fault in its own metrics
 			continue
 		}
 		if risk.Cost == activity.CostCoordination {

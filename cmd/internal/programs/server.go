@@ -27,7 +27,7 @@ const drainTimeout = 3 * time.Second
 
 // Server is the command of one type of server.
 type Server struct {
-	Type           string // of the service
+	Type           string // the name of the service, such as "classifier"
 	Factory        engine.Factory
 	Called         string // the name by which it was called, for the usage text
 	Stdout, Stderr io.Writer
@@ -38,11 +38,11 @@ type server struct {
 	process
 	typ     string
 	factory engine.Factory
-	prompt  bool   // share updates at once
-	serving func() // is called when it answers calls; may be nil
+	prompt  bool   // whether to share updates at once
+	serving func() // called once the server answers calls; may be nil
 
 	owned    bool
-	listener net.Listener // nil unless it is owned
+	listener net.Listener // nil without --owned
 
 	dataDir                    string
 	configPath, modelPath      string
@@ -51,12 +51,12 @@ type server struct {
 	intervalSec, intervalCount int
 	callTimeout, maxModels     int
 	maxModel                   string
-	modelSize                  int64 // the maximum
+	modelSize                  int64 // the maximum size of the model
 	state, sync                string
 	keepEvery, keepFor         string
 	acceptLoss, replaceConfig  bool
 	stateDir                   string          // the state directory that is used; empty if there is none
-	defaultDir                 bool            // whether that is the default
+	defaultDir                 bool            // whether stateDir is the default directory
 	agentState                 *statedir.State // the directory that an agent offers; may be nil
 }
 
@@ -157,8 +157,8 @@ func (r *server) serve() error {
 	return r.untilSignal(n.Run)
 }
 
-// checkConfigOfDaemon returns an error if a daemon's configuration file is invalid. A node reads it only after it has
-// waited for the other machines, and a daemon has left its terminal by then.
+// checkConfigOfDaemon returns an error if a daemon's configuration file is invalid. A server reads it only after
+// it has waited for the other machines, and a daemon has left its terminal by then.
 func (r *server) checkConfigOfDaemon() error {
 	mayWait := r.starter != nil && r.location.Cluster != ""
 	if !mayWait || r.configPath == "" {
@@ -179,9 +179,9 @@ func (r *server) checkConfigOfDaemon() error {
 	return nil
 }
 
-// machineName returns the name of the server's machine, or "" if only its address identifies that. Unless the user gives
-// one, it is that of the machine of "jubatus up" whose certificate the server uses. Other certificates do not identify a
-// machine, because several hosts may share one.
+// machineName returns the name of the server's machine, or "" if only its address identifies that. Unless the user
+// gives one, it is the name of the machine of "jubatus up" whose certificate the server uses. Other certificates
+// do not identify a machine, because several hosts may share one.
 func (r *server) machineName() string {
 	if given := os.Getenv(coordination.MachineVariable); given != "" || r.certs == nil {
 		return given
@@ -194,7 +194,7 @@ func (r *server) machineName() string {
 	return r.certs.Certificate().Subject.CommonName
 }
 
-// node returns a node with these settings.
+// node returns a learner.Server with these settings.
 func (r *server) node() (*learner.Server, error) {
 	o := learner.Options{
 		Type:    r.typ,
@@ -250,7 +250,7 @@ func (r *server) node() (*learner.Server, error) {
 		Overview:   r.overview(),
 	}
 	if !r.location.IsZero() {
-		// A test reads from the cluster but does not join it.
+		// A configuration test reads from the cluster but does not join it.
 		o.Connect = r.connect
 		o.AwaitPeers = func(ctx context.Context, c coord.Coordinator, refused func(error)) error {
 			return r.awaitPeers(ctx, c, r.typ, r.name, refused)
@@ -274,7 +274,7 @@ func (r *server) check() error {
 	if err := r.http().Check(); err != nil {
 		return r.usageError(err.Error())
 	}
-	ownModel := r.configPath != "" || r.modelPath != "" || r.quick() // which has a configuration for each type
+	ownModel := r.configPath != "" || r.modelPath != "" || r.quick() // "jubatus serve" has a configuration for each type
 	env := coordination.ServerEnvironment(environment(), r.name, ownModel)
 	var fallback coordination.Location
 	if r.name != "" && !ownModel {

@@ -20,7 +20,7 @@ type Settings struct {
 	Port                 int
 	ListenAddr, ListenIf string
 	Advertise            string
-	Threads, Timeout     int // not of an agent
+	Threads, Timeout     int // agents do not have these two options
 	LogDir, LogConfig    string
 	LogFormat, LogFile   string
 	FileMode             string
@@ -78,8 +78,8 @@ func (s *Settings) declareLast(o *option.Set) {
 	o.BoolVar(&s.Profiles, "pprof", 0, "let administrators take profiles at /debug/pprof/")
 }
 
-// Validate returns an error for the settings that a process would refuse wherever it runs. It has no
-// effects. Files may be in the directory planned, which need not exist yet.
+// Validate returns an error for the settings that a process would refuse wherever it runs. It has no effects.
+// planned is a directory that will be created, and in which files may lie.
 func (s *Settings) Validate(planned string) error {
 	_, modeErr := s.mode()
 	_, plainErr := access.ParseNetworks(s.Plain)

@@ -61,8 +61,8 @@ func untilSignal(work func(context.Context) error, logger *slog.Logger, reopen f
 	}
 }
 
-// reload reloads the log's configuration and reopens its files, after logging reopening.
-// If that is empty, it does nothing.
+// reload logs the message reopening, and then reloads the log's configuration and reopens its files. If the
+// message is empty, it does nothing.
 func reload(log *logging.Log, logger *slog.Logger, reopening string) error {
 	if reopening == "" {
 		return nil

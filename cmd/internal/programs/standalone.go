@@ -33,7 +33,7 @@ type Standalone struct {
 	server *server
 }
 
-// NewStandalone returns one with the default options.
+// NewStandalone returns a Standalone with the default options.
 func NewStandalone() *Standalone { return &Standalone{server: Server{}.declare()} }
 
 // Flags returns the flags that set the options of the server. features are as for option.Set.Flags.
@@ -69,7 +69,7 @@ func (q *quick) launch(typeOrFile string, stdout, stderr io.Writer) (code int, e
 		return 0, err
 	}
 	return q.run(
-		q.identify, q.settleMemory, q.check, q.validate, // these change nothing
+		q.identify, q.settleMemory, q.check, q.validate, // these steps change no files
 		q.createHome, q.openLog, q.pruneHomes, q.openAudit, q.main), nil
 }
 
@@ -98,7 +98,7 @@ func (q *quick) plan() (err error) {
 		err = errors.Join(err, q.options.Default("model_file", q.subject.model))
 	}
 	if !has("datadir") || filepath.Clean(q.dataDir) == q.home.path {
-		q.dataDir = "" // until the folder exists
+		q.dataDir = "" // set again once the folder exists
 	}
 	_, continues := storedConfig(q.typ, q.state)
 	if (!continues || q.home.replaces) && q.state != noState && !has("keep_every") {
@@ -124,8 +124,8 @@ func (q *quick) validate() error {
 	return q.checkLogConfig() // last, because it creates the log
 }
 
-// checkModel returns an error if the server cannot start with the user's configuration. A model file can be
-// large, so it is only loaded for a test if the folder is to be replaced.
+// checkModel returns an error if the server cannot start with the user's configuration. A model file can be large,
+// so it is only test-loaded if the folder is to be replaced.
 func (q *quick) checkModel() error {
 	if q.configTest || q.configPath == "" && (q.modelPath == "" || !q.home.replaces) {
 		return nil
@@ -172,7 +172,7 @@ func (q *quick) createHome() error {
 		if err != nil {
 			return err
 		}
-		q.configPath = file // also in place of an empty option
+		q.configPath = file // also replaces an option that was given as empty
 		if err := q.options.Default("configpath", file); err != nil {
 			return err
 		}
@@ -191,7 +191,7 @@ func (q *quick) pruneHomes() error {
 		return nil
 	}
 	if q.state != q.home.state() {
-		q.home.forgetSource() // without a lock in it, nothing shows that this server uses the folder
+		q.home.forgetSource() // the folder will have no lock, so it could be pruned while this server uses it
 		return nil
 	}
 
@@ -209,11 +209,11 @@ func (q *quick) pruneHomes() error {
 type subject struct {
 	typ   string
 	model string // the path of the file; empty for the starter configuration
-	name  string // of its folder
+	name  string // the name of its folder
 }
 
-// subjectOf returns the subject with the name of a type or a file. A model file has a state of its own
-// for each content, so that one that was learned again is used.
+// subjectOf returns the subject for the name of a type or a model file. Each content of a model file has its own
+// state, so that a retrained file takes effect.
 func subjectOf(arg string) (subject, error) {
 	if _, ok := engines.Lookup(arg); ok {
 		return subject{typ: arg, name: arg}, nil

@@ -23,7 +23,7 @@ func (r *server) declareState(o *option.Set) {
 	o.BoolVar(&r.acceptLoss, "accept_loss", 0, "let the cluster continue with the newest model that is left, although its servers had more on disk before")
 }
 
-// settleState checks these options and determines the state directory.
+// settleState checks the options of declareState, and determines the state directory.
 func (r *server) settleState() (err error) {
 	switch {
 	case r.state == "" && r.location.Cluster != "" && r.mixer == mix.LinearMixer:
@@ -41,9 +41,9 @@ func (r *server) settleState() (err error) {
 	return nil
 }
 
-// settleDefaultState chooses a directory for a server whose user has not. The server waits until it can use it.
+// settleDefaultState chooses a directory if the user has named none. The server waits until it can use it.
 func (r *server) settleDefaultState() (err error) {
-	if r.configTest || r.Daemon { // the process in the background does it
+	if r.configTest || r.Daemon { // a test needs no directory, and a daemon chooses its own
 		return nil
 	}
 	if r.stateDir, err = r.defaultState(); err != nil {

@@ -36,37 +36,36 @@ import (
 
 // Up is what "jubatus up" adds to an agent.
 type Up struct {
-	Settings Settings // of the agent
-	StateDir string   // of the agent
+	Settings Settings // the agent's settings
+	StateDir string   // the agent's state directory
 
 	Voters       int           // as in coordination.Options
 	ReplaceAfter time.Duration // as in coordination.Options
 	Lifetime     time.Duration // as in enroll.Options
 
 	Secret  string    // as in enroll.Options
-	Gateway int       // its port; 0 for none
+	Gateway int       // the gateway's port; 0 for none
 	Joined  time.Time // when the machine became a part of the cluster
 	New     bool      // whether it has joined another machine's cluster, and has never had a member of etcd
 	Models  string    // the directory in which the servers of wanted models save files
 	Sources wanted.Files
 
-	ServerOptions []string // of all servers
+	ServerOptions []string // the options that all servers get
 	MaxServers    int      // as in wanted.Machine
-	ListedPort    int      // by which "jubatus status" lists the machine
+	ListedPort    int      // the port under which "jubatus status" lists the machine
 
 	// Members is called when the members of the ensemble may have changed.
 	Members func(slots []string) error
 
-	// Guide returns what the user should know when the agent is connected to its
-	// cluster.
-	// gateway is the reason why that does not run, or nil.
+	// Guide returns what the user should know when the agent is connected to its cluster. gateway is the reason why
+	// the gateway does not run, or nil.
 	Guide func(ctx context.Context, c coord.Coordinator, gateway error) string
 
 	gate        admission.Gate
 	waiting     string                            // the last reason that was printed
 	coordinator atomic.Pointer[coord.Coordinator] // nil until the agent is connected
 
-	// The pages of all models share these.
+	// The web pages of all models share these observations.
 	observer diagnosis.Observer
 	warnings diagnosis.Shared[[]activity.Risk]
 	ensemble diagnosis.Shared[*activity.Ensemble]
@@ -152,7 +151,7 @@ func (r *agent) extend(o *visor.Options) {
 	o.Connected = func(ctx context.Context, c coord.Coordinator) {
 		defer awaitGateway()
 		r.up.coordinator.Store(&c)
-		service.Connect(c) // before the user can use the guide
+		service.Connect(c) // connects before the guide is printed, so that its commands work
 		var parts sync.WaitGroup
 		defer parts.Wait()
 		parts.Go(func() { service.Run(ctx, c) })
@@ -203,7 +202,7 @@ func (p *process) conditions(ctx context.Context, of activity.Cluster) []activit
 
 // ensemble returns the state of the coordination service, for the overview.
 func (p *process) ensemble(ctx context.Context) *activity.Ensemble {
-	e, _ := p.up.ensemble.Get(ctx, func(ctx context.Context) (*activity.Ensemble, error) { // it fails only if the page is closed
+	e, _ := p.up.ensemble.Get(ctx, func(ctx context.Context) (*activity.Ensemble, error) { // fails only if the page was closed
 		return p.location.Ensemble(ctx), nil
 	})
 	return e

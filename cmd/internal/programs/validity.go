@@ -13,8 +13,8 @@ import (
 // validityPause is the time between two checks of keepValid. It is longer than a cert.Folder needs to notice a new file.
 const validityPause = 2 * time.Second
 
-// keepValid replaces the machine's certificate whenever that is not valid, until ctx is done. The usual renewal begins only
-// once the agent is connected, which a certificate from before the correction of the clock prevents.
+// keepValid replaces the machine's certificate whenever that is not valid, until ctx is done. The usual renewal begins
+// only once the agent is connected, and a certificate that was issued by a wrong clock prevents that connection.
 func keepValid(ctx context.Context, certs *cert.Folder, address string, lifetime time.Duration, log *slog.Logger) {
 	for wait.Sleep(ctx, validityPause) {
 		invalid := cert.CheckTime(certs.Certificate(), time.Now())

@@ -24,7 +24,7 @@ func (r *server) declareVersions(o *option.Set) {
 	o.StringVar(&r.keepFor, "keep_for", 0, "time for which versions are kept, such as 30d, or 0 for none; the state directory remembers it", "")
 }
 
-// checkVersions checks these options. The state directory has been determined.
+// checkVersions checks the options of declareVersions. The state directory must have been determined.
 func (r *server) checkVersions() error {
 	policy, err := versions.Policy{}.With(r.keepEvery, r.keepFor)
 	switch {
@@ -38,13 +38,13 @@ func (r *server) checkVersions() error {
 	return nil
 }
 
-// addVersions adds the settings for versions to the other options of a node.
+// addVersions adds the settings for versions to the other options of a server.
 func (r *server) addVersions(o *learner.Options) {
 	switch connect := o.Connect; {
 	case r.stateDir == "":
 	case connect == nil:
 		o.Versions = versions.Options{Store: versionsIn(r.stateDir), Every: r.keepEvery, For: r.keepFor}
-	case r.certs != nil && r.Coordination.Dir != "": // as for the servers of "jubatus up"
+	case r.certs != nil && r.Coordination.Dir != "": // the servers of "jubatus up" have both
 		var connected atomic.Pointer[history.Client]
 		o.Connect = func(ctx context.Context) (coord.Coordinator, error) {
 			c, err := connect(ctx)
@@ -53,7 +53,7 @@ func (r *server) addVersions(o *learner.Options) {
 		}
 		o.Versions = versions.Options{
 			Store: versionsIn(r.Coordination.Dir), Name: wanted.Base(o.Name),
-			// Servers only call it while they have a session.
+			// Servers only call Keep while they have a coordination session.
 			Keep: func(ctx context.Context, request versions.Request) error {
 				return connected.Load().KeepCluster(ctx, r.typ, r.name, request)
 			},
@@ -61,7 +61,8 @@ func (r *server) addVersions(o *learner.Options) {
 	}
 }
 
-// versions returns those of a wanted model and its lineage, for the page. It has none while the cluster does not answer.
+// versions returns the versions of a wanted model and their lineage, for the web page. There are none while the
+// cluster does not answer.
 func (p *process) versions(ctx context.Context, of activity.Cluster) ([]activity.Version, []activity.Replacement) {
 	c := p.up.coordinator.Load()
 	if c == nil || !(*c).Session().Valid {

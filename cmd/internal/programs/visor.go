@@ -28,7 +28,6 @@ const (
 	// connectLimit is how long an agent tries to connect to ZooKeeper, which may be
 	// started after it when the machine boots.
 	connectLimit = 1024 * time.Second
-	// connectPause is the time between two attempts.
 	connectPause = time.Second
 )
 
@@ -44,7 +43,7 @@ type agent struct {
 	leave    bool
 	stateDir string
 	allow    string
-	allowed  []string // resolved
+	allowed  []string // the directories that callers may choose, as resolved paths
 }
 
 // Run executes the command and returns its exit code.
@@ -128,7 +127,6 @@ func (r *agent) settleStateDir() error {
 	return err
 }
 
-// main runs the agent.
 func (r *agent) main() error {
 	if r.Daemon {
 		r.logger.Info(fmt.Sprintf("starting with daemon mode on port %d", r.Port))
@@ -185,7 +183,7 @@ func (r *agent) openWithRetry(ctx context.Context) (coord.Coordinator, error) {
 		switch {
 		case err == nil || ctx.Err() != nil || errors.Is(err, ensemble.ErrInsecure):
 			return c, err
-		case r.up == nil && time.Now().After(deadline): // the gateway of "jubatus up" answers meanwhile
+		case r.up == nil && time.Now().After(deadline): // "jubatus up" keeps trying, because its gateway answers meanwhile
 			return nil, errors.New(config.Unreachable(r.location.String(), int(connectLimit.Seconds()), err).Diagnostic())
 		}
 		r.logger.Warn("cannot connect yet: " + err.Error())

@@ -10,7 +10,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/disk/modelfile"
 )
 
-// firstCalls are methods with arguments for an empty server of each type.
+// firstCalls has an example call for an empty server of each type: a method and its arguments.
 var firstCalls = map[string][2]string{
 	"anomaly":          {"add", `{"cpu": 24}`},
 	"bandit":           {"register_arm", `"red"`},

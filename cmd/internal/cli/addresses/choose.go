@@ -1,4 +1,4 @@
-// Package addresses chooses this machine's address for "jubatus up", and explains what to do if the machine has lost one.
+// Package addresses chooses this machine's address for "jubatus up", and explains what to do if the machine has lost its address.
 package addresses
 
 import (
@@ -16,7 +16,7 @@ import (
 type Address struct {
 	Prefix    netip.Prefix // the address, with the length of its network
 	Interface string
-	Flags     net.Flags // of the interface
+	Flags     net.Flags // the flags of the interface
 }
 
 // IP returns the address alone.
@@ -50,17 +50,16 @@ func Read() (List, error) {
 	return all, nil
 }
 
-// Has reports whether the machine has an IP address, connected or not. That of loopback stands for its whole network.
+// Has reports whether the machine has an IP address, connected or not. A loopback address stands for its whole network.
 func (l List) Has(address string) bool {
-	ip, _ := netip.ParseAddr(address) // an invalid one matches nothing
+	ip, _ := netip.ParseAddr(address) // an invalid address matches nothing
 	ip = ip.Unmap().WithZone("")
 	return slices.ContainsFunc(l, func(a Address) bool {
 		return a.Prefix.Addr() == ip || ip.IsLoopback() && a.Prefix.Contains(ip)
 	})
 }
 
-// Lacks reports whether an address is one that an interface could have, and none has.
-// That is never so for a host name, or for 0.0.0.0.
+// Lacks reports whether address is an IP address that no interface has. It is false for a host name, and for 0.0.0.0.
 func (l List) Lacks(address string) bool {
 	ip, err := netip.ParseAddr(address)
 	return err == nil && !ip.IsUnspecified() && !l.Has(address)
@@ -79,7 +78,7 @@ var ErrNone = errors.New("this machine has no IP address")
 func (l List) Choose() (Choice, error) {
 	usable := slices.DeleteFunc(slices.Clone(l), func(a Address) bool {
 		ip := a.Prefix.Addr()
-		return ip.Is6() && ip.IsLinkLocalUnicast() // it is ambiguous without a zone
+		return ip.Is6() && ip.IsLinkLocalUnicast() // a link-local address is ambiguous without a zone
 	})
 	if len(usable) == 0 {
 		return Choice{}, ErrNone
@@ -121,7 +120,7 @@ func (c Choice) Note() string {
 // Reachable reports whether the address is in a network with other machines.
 func (a Address) Reachable() bool { return a.reach() == network }
 
-// reach says from where an address can be reached. The best comes first.
+// reach says from where an address can be reached. Lower values are better.
 type reach int
 
 const (
@@ -129,7 +128,7 @@ const (
 	nearby                 // from this machine's containers and virtual machines, or over a link without DHCP
 	unplugged              // from other machines once there is a carrier, which a booting server may still wait for
 	loopback               // from this machine
-	nowhere                // its interface is down, or is a bridge without guests
+	nowhere                // from nowhere: the interface is down, or is a bridge without guests
 )
 
 var (

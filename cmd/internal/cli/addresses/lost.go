@@ -20,7 +20,7 @@ import (
 type Loss struct {
 	What     string
 	Advice   string
-	Commands []string // that carry out the advice, if any can
+	Commands []string // the commands that carry out the advice, if there are any
 }
 
 // Remedy returns the advice, and then each command on a line of its own.
@@ -34,7 +34,7 @@ func (l *Loss) String() string { return activity.VisibleLines(l.What+"\n    "+l.
 // Host is the present state of a machine.
 type Host struct {
 	Addresses List
-	Processes []running.Process // of this user
+	Processes []running.Process // this user's running processes
 }
 
 // ThisHost returns the state of this machine. What cannot be read is empty, so that no loss is reported.
@@ -47,8 +47,8 @@ func ThisHost() Host {
 // Node is what the directory of a "jubatus up" records.
 type Node struct {
 	coordination.Machine
-	Options map[string]string // of its last start
-	Service bool              // whether it is the system's, which systemd runs
+	Options map[string]string // the options of its last start
+	Service bool              // whether it is the system service, which systemd runs
 }
 
 // NodeOf returns the node of a machine's description.
@@ -58,7 +58,7 @@ func NodeOf(m coordination.Machine) Node {
 			m.Dir = target // the --dir that it was started with
 		}
 	}
-	options, _ := m.Options() // they only complete the advice
+	options, _ := m.Options() // the options only complete the advice, so errors are ignored
 	return Node{m, options, m.IsService()}
 }
 
@@ -79,7 +79,7 @@ func (h Host) LossOfNode(n Node) *Loss {
 	loss := &Loss{What: lost(n.Address, "jubatus up", next)}
 	alone := len(n.Members) == 0
 	switch {
-	case !alone && !next.Reachable(): // it would keep an address at which the others never reach it
+	case !alone && !next.Reachable(): // the node would get an address that the other machines cannot reach
 		loss.Advice = "connect it to the network of the cluster's other machines, and check again"
 		return loss
 	case alone:
@@ -161,7 +161,7 @@ func (n Node) upCommand() string {
 
 	for _, name := range slices.Sorted(maps.Keys(n.Options)) {
 		value := n.Options[name]
-		logsToTerminal := name == "log_file" && value == "-" // which a daemon cannot
+		logsToTerminal := name == "log_file" && value == "-" // a daemon has no terminal
 		if value != "" && !logsToTerminal {
 			words = append(words, "--"+name+"="+value)
 		}

@@ -40,8 +40,8 @@ type Spec struct {
 	// DashedArgs allows arguments after the first to begin with one dash, as negative numbers do.
 	DashedArgs bool
 
-	// IgnoresSurplus turns the error for too many arguments into a warning. It is for commands
-	// whose releases accepted them.
+	// IgnoresSurplus turns the error for too many arguments into a warning. It is for commands that must keep
+	// accepting them for existing scripts.
 	IgnoresSurplus bool
 
 	// Run executes the command. An error has the exit code 1, unless it is from WithCode or Exit.
@@ -205,7 +205,7 @@ func (s Spec) count(c *cli.Context, args []string) ([]string, error) {
 	return args[:len(names)], nil
 }
 
-// Optional returns the argument with an index, or "" if there are fewer.
+// Optional returns args[i], or "" if there are fewer arguments.
 func Optional(args []string, i int) string {
 	if i < len(args) {
 		return args[i]

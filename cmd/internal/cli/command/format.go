@@ -7,7 +7,7 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
-// FormatFlag returns the option --format, which is text or json. An empty usage says just that.
+// FormatFlag returns the option --format, which is text or json. If usage is empty, a default text is used.
 func FormatFlag(usage string) *cli.StringFlag {
 	return &cli.StringFlag{
 		Name: "format", Value: "text", Usage: cmp.Or(usage, "text or json"),

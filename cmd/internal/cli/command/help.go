@@ -11,8 +11,8 @@ import (
 	"github.com/jubatus/jubatus-go/internal/suggest"
 )
 
-// Hyphens and underscores are interchangeable in the names of options. Help texts show hyphens. The flags keep their
-// declared names, because the audit file and the options that "jubatus up" remembers have those.
+// Hyphens and underscores are interchangeable in the names of options. Help texts show hyphens. The flags keep
+// their declared names, because the audit file and the options that "jubatus up" remembers use those names.
 
 // Hyphenated returns the name of an option as users see it.
 func Hyphenated(name string) string { return strings.ReplaceAll(name, "_", "-") }
@@ -28,7 +28,7 @@ type Section struct {
 	Flags []cli.Flag
 }
 
-// setHelp completes the help text of a command, for which the cli package has the template base. The options in the
+// setHelp completes the help text of a command, given the cli package's template in base. The options in the
 // sections follow the command's own.
 func setHelp(c *cli.Command, base string, sections []Section) {
 	template, _, _ := strings.Cut(base, "{{if .VisibleFlagCategories}}")
@@ -47,7 +47,8 @@ func setHelp(c *cli.Command, base string, sections []Section) {
 
 func visible(flags []cli.Flag) []cli.Flag { return (&cli.Command{Flags: flags}).VisibleFlags() }
 
-// Unknown returns the error for a command line whose first argument is none of the commands. parent is what precedes that.
+// Unknown returns the error for a command line whose first argument is none of the commands. parent is the command
+// line before that argument.
 func Unknown(c *cli.Context, parent string, commands []*cli.Command) error {
 	var names []string
 	for _, command := range commands {

@@ -2,7 +2,7 @@ package command
 
 import "github.com/urfave/cli/v2"
 
-// Option is the value of an option whose absence means something else than its zero value.
+// Option is the value of an option whose absence differs from its zero value.
 type Option[T any] struct {
 	Value T
 	Given bool

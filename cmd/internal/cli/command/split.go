@@ -14,7 +14,7 @@ type line struct {
 	options []option
 	args    []string
 	help    bool
-	err     error // the first one
+	err     error // the first error in the command line
 }
 
 // option is one occurrence of a flag.
@@ -33,11 +33,11 @@ func (o option) text() string {
 	return o.value
 }
 
-// split separates options from arguments. The forms are --name value and --name=value, also with one
-// dash, and combined letters as in -Tf FILE. It reads on after an error, to find --help.
+// split separates options from arguments. The forms are --name value and --name=value, also with one dash, and
+// combined letters as in -Tf FILE. It reads on after an error, to find --help.
 //
-// All words after "--" are arguments. If "--" precedes the first argument, declared options are still
-// recognized as --name or -x, because releases accepted that.
+// All words after "--" are arguments. If "--" precedes the first argument, declared options are still recognized
+// as --name or -x, for compatibility with existing scripts.
 func split(words []string, flags []cli.Flag, dashedArgs bool) line {
 	var l line
 	escaped := false

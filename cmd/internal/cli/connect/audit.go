@@ -19,7 +19,7 @@ type auditing struct {
 	command string // such as "model delete"
 
 	mu       sync.Mutex
-	subject  string // empty: the arguments
+	subject  string // what the command changes; if empty, its arguments say that
 	models   []string
 	location coordination.Location // zero until the command has found its cluster
 	trail    *coordination.Trail   // nil until the command has connected
@@ -59,7 +59,8 @@ func SetSubject(c *cli.Context, subject string, models ...string) {
 	}
 }
 
-// RecordChange records a command that has changed its cluster without Cluster.With, or has replaced the data with its record.
+// RecordChange records a command that has changed its cluster without Cluster.With, or whose change has
+// overwritten its own record.
 func RecordChange(c *cli.Context) {
 	if a := auditingOf(c); a != nil {
 		a.record(nil)

@@ -39,7 +39,7 @@ type Cluster struct {
 	coordination.Location
 	Slots []ensemble.Slot // nil for ZooKeeper
 
-	// Own is this machine if the command has not named a cluster, and otherwise nil.
+	// Own is this machine if the command uses its cluster by default, and nil if the user has named a cluster.
 	Own *coordination.Machine
 
 	tool     coordination.Tool
@@ -83,8 +83,8 @@ func ZooKeeper(c *cli.Context, hosts string) Cluster {
 	return Cluster{Location: coordination.Location{ZooKeeper: hosts}, tool: coordination.Tool{Stderr: c.App.ErrWriter}}
 }
 
-// With connects to the coordination service, calls f and disconnects. Each request has a time limit.
-// An audited command changes the cluster. So it is refused beside a release that is too old, and otherwise recorded first.
+// With connects to the coordination service, calls f and disconnects. Each request has a time limit. An audited command
+// changes the cluster, so it is refused if a machine runs a release that is too old, and is otherwise recorded before f runs.
 func (c Cluster) With(ctx context.Context, f func(coord.Coordinator) error) error {
 	return c.Read(ctx, func(coordinator coord.Coordinator) error {
 		if c.auditing == nil {

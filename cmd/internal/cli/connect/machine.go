@@ -67,8 +67,8 @@ func ownCertificates(ctx context.Context, m *coordination.Machine, addr string) 
 	return ""
 }
 
-// loopbackCertificates returns the directory with a machine's certificates if an address is that of its gateway on
-// loopback, and has no role without them, as in containers. m may be nil.
+// loopbackCertificates returns the directory with a machine's certificates if addr is its gateway on loopback, and
+// the gateway grants no role without a certificate, as in containers. m may be nil.
 func loopbackCertificates(m *coordination.Machine, addr string) string {
 	if m == nil || addr != m.LocalGateway() && addr != net.JoinHostPort("127.0.0.1", strconv.Itoa(m.Gateway())) {
 		return ""
@@ -89,7 +89,7 @@ func listProcesses(ctx context.Context, l coordination.Location) ([]activity.Pro
 }
 
 // certified reports whether the process at an address presents a certificate of the cluster. Servers without TLS
-// log the attempt as an error, so it is only made if the coordination service does not answer.
+// log the attempt as an error, so certified is only used if the coordination service does not answer.
 func certified(ctx context.Context, certs *cert.Folder, addr string) bool {
 	const handshakeLimit = 10 * time.Second
 	dialer := tls.Dialer{NetDialer: &net.Dialer{Timeout: handshakeLimit}, Config: certs.Client()}

@@ -24,13 +24,13 @@ const AuditLimit = 5 * time.Second
 // Trail records one execution of a command for the audit files of its cluster. Its errors are only
 // warnings, because the command may be what repairs the cluster.
 type Trail struct {
-	Event access.Event // can be completed until Begin is called
+	Event access.Event // the caller may add to it until Begin is called
 
 	warnings io.Writer
 	enabled  bool // whether the cluster is known to keep audit files
 }
 
-// NewTrail returns the trail of a command that this process's user runs with some words.
+// NewTrail returns the trail of a command that this process's user runs. words are its arguments and options.
 func NewTrail(command string, words []string, l Location, warnings io.Writer) *Trail {
 	quoted := make([]string, len(words))
 	for i, word := range words {
@@ -38,7 +38,7 @@ func NewTrail(command string, words []string, l Location, warnings io.Writer) *T
 	}
 
 	e := access.Event{Method: command, Arguments: strings.Join(quoted, " "), Role: cert.Node, Allowed: true}
-	e.Host, _ = os.Hostname() // the certificate also names the machine
+	e.Host, _ = os.Hostname() // errors are ignored, because the certificate also names the machine
 	if l.TLS != nil {
 		e.Name = l.TLS.Certificate().Subject.CommonName
 	}
@@ -61,7 +61,7 @@ func (t *Trail) Begin(ctx context.Context, c coord.Coordinator) { t.append(ctx, 
 // Enabled reports whether Begin has found that the cluster keeps audit files.
 func (t *Trail) Enabled() bool { return t.enabled }
 
-// End records the error of a command that has begun, unless that is nil.
+// End records the failure of a command that has begun. It does nothing if failure is nil.
 func (t *Trail) End(ctx context.Context, c coord.Coordinator, failure error) {
 	if failure == nil || !t.enabled {
 		return

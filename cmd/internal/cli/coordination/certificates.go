@@ -20,8 +20,8 @@ func DeclareTLS(o *option.Set) *string {
 	return o.String("tls", 0, aboutTLS, "")
 }
 
-// MachineWith returns the machine whose certificates are in a directory, given with --tls or by the
-// environment, or else ThisMachine. The first need not be in the default directory.
+// MachineWith returns the machine whose certificates are in the directory of --tls or of the environment, or else
+// ThisMachine. Such a machine need not be in the default directory.
 func MachineWith(dir string) *Machine {
 	dir = cmp.Or(dir, os.Getenv(TLSVariable))
 	if m, _ := ReadMachine(filepath.Dir(filepath.Clean(dir))); dir != "" && m != nil && m.Owns(dir) {

@@ -40,8 +40,7 @@ func zooKeeper(hosts string) *activity.Ensemble {
 	return e
 }
 
-// ensembleOf returns the state of the wanted members, or of all that were asked if
-// these are not known.
+// ensembleOf returns the state of the wanted members, or of all surveyed slots if the wanted members are not known.
 func ensembleOf(s *ensemble.Survey) *activity.Ensemble {
 	wanted := s.Asked
 	if s.Ensemble != nil && len(s.Ensemble.Wanted) > 0 {

@@ -17,8 +17,8 @@ const (
 	ZooKeeperVariable = "ZK"
 )
 
-// The environment variables for an etcd with authentication. There are no such options, because
-// other users of a machine can read those.
+// The environment variables for an etcd with authentication. They have no options, because other users of a
+// machine can read command lines.
 const (
 	UserVariable     = "JUBATUS_ETCD_USER"
 	PasswordVariable = "JUBATUS_ETCD_PASSWORD"
@@ -89,7 +89,7 @@ var ErrBoth = errors.New("can't use both zookeeper and cluster location")
 var errBothVariables = errors.New("both " + ClusterVariable + " and " + ZooKeeperVariable +
 	" are set: say which one is meant with --cluster or --zookeeper")
 
-// Environment contains the values of these variables.
+// Environment contains the values of the environment variables that locate a cluster.
 type Environment struct {
 	Cluster   string
 	ZooKeeper string

@@ -23,18 +23,18 @@ import (
 type Machine struct {
 	Dir string `json:"-"`
 
-	Address   string   `json:"address"`    // at which other machines reach this one
-	Port      int      `json:"port"`       // of the agent
-	CoordPort int      `json:"coord_port"` // of the member of the cluster's ensemble
+	Address   string   `json:"address"`    // the address at which other machines reach this one
+	Port      int      `json:"port"`       // the agent's port
+	CoordPort int      `json:"coord_port"` // the port of the machine's etcd member
 	Members   []string `json:"members"`    // slots of the ensemble's members on other machines
 
 	Advertised  bool `json:"advertised,omitempty"`   // Address is a name, or is translated by the network
 	GatewayPort int  `json:"gateway_port,omitempty"` // 0 for the default, negative for none
-	Joined      bool `json:"joined,omitempty"`       // another machine has founded the cluster; not recorded up to release 1.4.0
+	Joined      bool `json:"joined,omitempty"`       // whether another machine has founded the cluster; absent in files of releases up to 1.4.0
 	MaxServers  int  `json:"max_servers,omitempty"`  // 0 for the default
 
-	// ListensOnAll is set if "jubatus up" has chosen another address than the machine's first. As with that one,
-	// the processes then listen on all addresses.
+	// ListensOnAll is set if "jubatus up" has chosen an address other than the machine's first. The processes then
+	// listen on all addresses, as they do with the default address.
 	ListensOnAll bool `json:"listens_on_all,omitempty"`
 }
 
@@ -61,7 +61,7 @@ func systemDir() string { return filepath.Join(files.SystemStateDir, "up") }
 // IsService reports whether the machine has the directory of the system's service.
 func (m *Machine) IsService() bool { return m.Dir == systemDir() }
 
-// MachineDir returns the default directory, which is the system's for a user without a home. It may be a link.
+// MachineDir returns the default directory, which is the system's for a user without a home directory. It may be a link.
 func MachineDir() string {
 	if state, err := files.StateDir(); err == nil {
 		return filepath.Join(state, "up")
@@ -80,8 +80,7 @@ func ThisMachine() *Machine {
 	return nil
 }
 
-// OfThisMachine returns the location of the cluster that "jubatus up" runs on this
-// machine, or the other one if there is none.
+// OfThisMachine returns the location of the cluster that "jubatus up" runs on this machine, or otherwise if there is none.
 func OfThisMachine(otherwise Location) Location {
 	if m := ThisMachine(); m != nil {
 		return Location{Cluster: m.Cluster()}
@@ -89,9 +88,8 @@ func OfThisMachine(otherwise Location) Location {
 	return otherwise
 }
 
-// Publish lets the other programs of this machine find the description in its
-// directory, by a link in the default one, and reports whether they do. They do not if
-// there is another cluster.
+// Publish links the machine's directory from the default directory, so that other programs on this machine find
+// the description. It reports whether they do, which is false if the default directory belongs to another cluster.
 func (m *Machine) Publish() bool {
 	link := MachineDir()
 	if link == m.Dir || m.Dir == systemDir() || link == systemDir() {
@@ -136,7 +134,7 @@ func (m *Machine) Write() error {
 
 const optionsFile = "options.json"
 
-// Options returns those that the last start has recorded, by name, or none if there was no such start.
+// Options returns the options that the last start has recorded, by name, or none if there was no such start.
 func (m *Machine) Options() (options map[string]string, err error) {
 	path := filepath.Join(m.Dir, optionsFile)
 	text, err := os.ReadFile(path)
@@ -154,7 +152,7 @@ func (m *Machine) Options() (options map[string]string, err error) {
 
 // RecordOptions records the options of a start.
 func (m *Machine) RecordOptions(options map[string]string) error {
-	text, _ := json.Marshal(options) // it has only strings
+	text, _ := json.Marshal(options) // cannot fail for a map of strings
 	return files.Update(filepath.Join(m.Dir, optionsFile), append(text, '\n'))
 }
 
@@ -176,8 +174,7 @@ func (m *Machine) SetMembers(slots []string) error {
 // TLS returns the directory with the machine's certificates.
 func (m *Machine) TLS() string { return filepath.Join(m.Dir, "tls") }
 
-// Owns reports whether this is the directory with the machine's certificates, maybe by
-// another path.
+// Owns reports whether dir is the directory with the machine's certificates, possibly by another path.
 func (m *Machine) Owns(dir string) bool { return sameDirectory(m.TLS(), dir) }
 
 // sameDirectory reports whether two paths lead to one directory. Either may contain links, as /tmp is one on macOS.

@@ -112,7 +112,7 @@ func openCluster(ctx context.Context, o Options) (coord.Coordinator, error) {
 func connect(ctx context.Context, o Options, slots []ensemble.Slot, host *ensemble.Host) (coord.Coordinator, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	var timeout <-chan time.Time // nil: no limit
+	var timeout <-chan time.Time // nil means no time limit
 	if host.Local() == "" {
 		timeout = time.After(o.SessionTimeout)
 	}
@@ -157,7 +157,7 @@ func connect(ctx context.Context, o Options, slots []ensemble.Slot, host *ensemb
 		case err := <-host.Refused():
 			cancel(err)
 		case <-timeout:
-			if host.Local() == "" { // otherwise it has found its slot meanwhile
+			if host.Local() == "" { // otherwise the host has found its slot meanwhile
 				cancel(errors.New(o.obstacle(host)))
 			}
 		case <-waiting.C:
@@ -187,8 +187,7 @@ func (o Options) obstacle(host *ensemble.Host) string {
 	return cmp.Or(host.Waits(), silence)
 }
 
-// credentials returns the user and the password of a login. As with etcdctl, the first text can be
-// USER:PASSWORD.
+// credentials returns the user and the password of a login. As with etcdctl, user can be USER:PASSWORD.
 func credentials(user, password string) (string, string) {
 	if password == "" {
 		user, password, _ = strings.Cut(user, ":")

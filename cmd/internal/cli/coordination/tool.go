@@ -22,7 +22,7 @@ const toolTimeout = 10 * time.Second
 
 // Tool contains what the command-line tools for clusters have in common.
 type Tool struct {
-	Called         string // the name by which it was called, for the usage text
+	Called         string // the name by which the tool was called, for the usage text
 	Stdout, Stderr io.Writer
 
 	// Open connects to the coordination service. If it is nil, the function

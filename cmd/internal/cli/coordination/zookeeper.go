@@ -31,8 +31,8 @@ const (
 // maxCredentialFile limits the size of a file with a password, certificates or a key.
 const maxCredentialFile = 1 << 20
 
-// FileVariables returns the environment's entries that name files for ZooKeeper, with absolute
-// paths. A process with another working directory needs these.
+// FileVariables returns the environment's entries that name files for ZooKeeper, with absolute paths. A child
+// process with another working directory needs them in that form.
 func FileVariables() ([]string, error) {
 	var env []string
 	for _, name := range []string{zkPasswordFileVariable, zkCAVariable, zkCertVariable, zkKeyVariable} {

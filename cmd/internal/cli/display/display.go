@@ -50,7 +50,7 @@ func Size(bytes int64) string {
 // Number returns the shortest text for a number.
 func Number(x float64) string { return string(cell.AppendNumber(nil, x)) }
 
-// Round returns a number with six digits.
+// Round rounds a number to six significant digits.
 func Round(x float64) float64 {
 	rounded, err := strconv.ParseFloat(strconv.FormatFloat(x, 'g', 6, 64), 64)
 	if err != nil { // the largest numbers can become infinite
@@ -69,7 +69,7 @@ func Warn(w io.Writer, file string, warnings ...string) {
 	}
 }
 
-// Likewise ends a warning that applies to more places.
+// Likewise returns the suffix for a warning that also applies to more places.
 func Likewise(more int) string {
 	if more == 0 {
 		return ""
@@ -77,7 +77,7 @@ func Likewise(more int) string {
 	return fmt.Sprintf("; also %s more", Count(more))
 }
 
-// Some lists the first names.
+// Some lists the first few names, for a message.
 func Some(names []string) string {
 	var quoted []string
 	for _, name := range names[:min(len(names), MaxWarnings)] {

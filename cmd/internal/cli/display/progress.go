@@ -12,7 +12,7 @@ import (
 
 const (
 	barWidth = 30
-	pause    = 100 * time.Millisecond // between two states that are shown
+	pause    = 100 * time.Millisecond // the minimum time between two updates of a bar
 )
 
 // Bar is a progress bar. If the output is not a terminal, only End writes
@@ -25,7 +25,7 @@ type Bar struct {
 	drawn       time.Time
 }
 
-// NewBar shows a bar for a number of steps, or only their count if it is 0.
+// NewBar shows a bar for whole steps. If whole is 0, it shows only the count of completed steps.
 func NewBar(out io.Writer, what string, whole int) *Bar {
 	b := &Bar{out: out, what: what, whole: whole, live: IsTerminal(out)}
 	b.Set(0)

@@ -19,7 +19,7 @@ func Table(w io.Writer, rows [][]string) error { return layout{}.write(w, rows) 
 // IndentedTable is like Table for a table within a report, whose writer ignores errors.
 func IndentedTable(w io.Writer, rows [][]string) { _ = layout{indent: "  "}.write(w, rows) }
 
-// NumberTable is like IndentedTable, but aligns a number of columns to the right.
+// NumberTable is like IndentedTable, but right-aligns the first columns.
 func NumberTable(w io.Writer, rows [][]string, columns int) {
 	_ = layout{indent: "  ", right: columns}.write(w, rows)
 }

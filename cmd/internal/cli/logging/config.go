@@ -20,7 +20,6 @@ var (
 	ErrNoAppender = errors.New("failed to configure logger")
 )
 
-// maxConfig is the maximum size of a log configuration.
 const maxConfig = 1 << 20
 
 // loggerName is the logger that all programs write to.

@@ -33,7 +33,6 @@ func appendJSONValue(b []byte, key string, v slog.Value, limit int) []byte {
 	return appendString(b, activity.Visible(v.String(), limit))
 }
 
-// appendString appends a string.
 func appendString(b []byte, text string) []byte {
 	var encoded bytes.Buffer
 	e := json.NewEncoder(&encoded)

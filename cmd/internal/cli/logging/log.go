@@ -26,7 +26,7 @@ type Format string
 
 // The formats.
 const (
-	Text Format = "text" // that of the original
+	Text Format = "text" // the original's format
 	JSON Format = "json"
 )
 

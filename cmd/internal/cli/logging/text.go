@@ -11,13 +11,11 @@ import (
 	"github.com/jubatus/jubatus-go/internal/activity"
 )
 
-// maxLine is the maximum length of a log line.
 const maxLine = 1 << 10
 
-// visible returns a message as both formats log it: on one line, without
-// characters that control a terminal, and with a length of about limit at most.
-// Only messages that are logged with activity.Lines may have several lines, and
-// then the limit is that of each.
+// visible returns a message as both formats log it: on one line, without characters that control a terminal, and
+// with a length of about limit at most. Only messages that are logged with activity.Lines may have several lines,
+// and then the limit applies to each line.
 func visible(ctx context.Context, message string, limit int) string {
 	if !activity.HasLines(ctx) {
 		return activity.Visible(message, limit)

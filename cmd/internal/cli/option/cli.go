@@ -12,7 +12,7 @@ import (
 
 // Feature shows an option in the help of a command that the cli package parses.
 type Feature struct {
-	Name  string // in that command; empty if it is the same
+	Name  string // the option's name in that command; empty if it is the same
 	Usage string
 }
 
@@ -51,7 +51,7 @@ func (s *Set) Flags(features map[string]Feature) []cli.Flag {
 	return all
 }
 
-// Default sets an option as if it were on the command line, unless it is.
+// Default sets an option as if it were on the command line, unless the user has given it.
 func (s *Set) Default(long, value string) error {
 	f := s.find(func(f *flag) bool { return f.long == long })
 	switch {
@@ -63,7 +63,7 @@ func (s *Set) Default(long, value string) error {
 	return f.assign(long, value)
 }
 
-// assign sets an option that the user knows by a name.
+// assign sets the value of an option. name is the option's name for error messages.
 func (f *flag) assign(name, value string) error {
 	switch last := len(f.choices) - 1; {
 	case f.set(value):

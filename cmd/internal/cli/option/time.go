@@ -2,7 +2,7 @@ package option
 
 import "time"
 
-// ParseTime reads a time as users type it. Without a zone or a date, it has those of now.
+// ParseTime reads a time as users type it. A missing zone or date is taken from now.
 func ParseTime(text string, now time.Time) (_ time.Time, ok bool) {
 	for _, layout := range []string{time.RFC3339, time.DateTime, "2006-01-02T15:04:05", "2006-01-02 15:04", "2006-01-02T15:04", time.DateOnly} {
 		if t, err := time.ParseInLocation(layout, text, now.Location()); err == nil {

@@ -10,8 +10,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/backup"
 )
 
-// Merge merges the parts that have been read with those in files or pipes. It prints a warning if the model
-// may be incomplete.
+// Merge merges parts with the model files or pipes in names. It prints a warning if the model may be incomplete.
 func Merge(ctx context.Context, parts []backup.Part, names []string, warnings io.Writer) (backup.Merged, error) {
 	for _, name := range names {
 		err := stream.Read(ctx, name, func(path string) error {
@@ -30,7 +29,7 @@ func Merge(ctx context.Context, parts []backup.Part, names []string, warnings io
 	return merged, err
 }
 
-// Open calls use with the backup in a file or pipe, or with an archive of the model that some model files make together.
+// Open calls use with the backup in a file or pipe, or with an archive of the model that is merged from model files.
 func Open(ctx context.Context, names []string, warnings io.Writer, use func(*backup.Archive) error) error {
 	return stream.Read(ctx, names[0], func(path string) error {
 		first, err := backup.ReadPart(names[0], path)

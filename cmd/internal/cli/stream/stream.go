@@ -77,7 +77,7 @@ func spool(ctx context.Context, in io.Reader, path string) error {
 	return errors.Join(err, f.Close())
 }
 
-// Is reports whether an output is a stream, and not a file to replace. A command must then print its
+// Is reports whether the named output is a stream, rather than a file to replace. If so, a command must print its
 // messages to standard error.
 func Is(name string) bool {
 	info, err := os.Stat(name)
@@ -130,8 +130,7 @@ func Write(ctx context.Context, name string, write func(path string) error) (err
 	})
 }
 
-// withTemporary calls f with a path in a private directory, which it then removes. In the error, name
-// replaces that path.
+// withTemporary calls f with a path in a private directory, which it then removes. Errors mention name instead of that path.
 func withTemporary(name string, f func(path string) error) error {
 	dir, err := os.MkdirTemp("", "jubatus-stream")
 	if err != nil {

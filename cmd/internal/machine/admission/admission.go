@@ -28,15 +28,15 @@ type Gate struct {
 	mu      sync.Mutex
 	joining bool
 	refusal error     // why the machine cannot run in its cluster
-	leaving time.Time // since when; zero if the machine stays
-	vacated bool      // the gateway has closed its connections since then
+	leaving time.Time // when the machine began to leave; zero if it stays
+	vacated bool      // whether the gateway has closed its connections since the machine began to leave
 	probed  time.Time // when readiness was last asked for
 
 	table   *routes.Table // nil while no gateway runs
-	restart func()        // likewise
+	restart func()        // restarts the gateway; nil while none runs
 }
 
-// Run calls serve, which runs a gateway until its context ends. It reports whether that is to start again at once.
+// Run calls serve, which runs a gateway until its context ends. It reports whether the gateway is to start again at once.
 func (a *Gate) Run(ctx context.Context, table *routes.Table, serve func(context.Context) error) (again bool, err error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)

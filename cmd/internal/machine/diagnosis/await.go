@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	// awaitPeriod is the least time between two looks.
+	// awaitPeriod is the minimum time between two polls.
 	awaitPeriod = 100 * time.Millisecond
 	// reportPeriod is how often a command that waits says why, and looks for servers that do not start.
 	reportPeriod = 5 * time.Second
@@ -27,27 +27,27 @@ const (
 // ErrDeleted is the error for a model that no longer exists.
 var ErrDeleted = errors.New("the model has been deleted meanwhile")
 
-// ErrContinues ends the error of a command that no longer waits for its change.
+// ErrContinues is appended to the error of a command that stops waiting for its change.
 var ErrContinues = errors.New("The change continues; see jubatus model list and jubatus cluster check") //nolint:staticcheck,revive // it follows a full stop
 
 // Waiter waits until agents have made a change that a command has recorded.
 type Waiter struct {
 	Coordinator coord.Coordinator
 	Network     fleet.Network
-	Progress    io.Writer // gets a line when what it waits for changes
+	Progress    io.Writer // gets a line whenever the reason for waiting changes
 	Warnings    io.Writer
 }
 
-// Until calls look until that returns an error or no state, or ctx ends. It reports the state from time to
-// time, and sets thorough for the call before.
+// Until calls look until it returns an error or an empty state, or until ctx ends. It prints the state
+// periodically, and sets thorough for the call of look before each such report.
 //
-// It looks again when the wanted models change. Gateways follow such a change a moment later, which no watch shows, so
-// it also looks after pauses that double.
+// It calls look again when the wanted models change. Gateways follow such a change a moment later, which no watch
+// shows, so it also polls with exponential backoff.
 func (w Waiter) Until(ctx context.Context, subject string, look func(thorough bool) (state string, err error)) error {
 	return w.until(ctx, subject, new(backup.Cluster), look)
 }
 
-// until is like Until, and also looks again when the servers of a cluster change. look sets that once it is known.
+// until is like Until, but also calls look when the servers of a cluster change. look sets *cluster once it knows the cluster.
 func (w Waiter) until(ctx context.Context, subject string, cluster *backup.Cluster, look func(thorough bool) (string, error)) error {
 	watches := coord.NewWatches(ctx, w.Coordinator)
 	defer watches.Close()
@@ -87,7 +87,7 @@ func (w Waiter) until(ctx context.Context, subject string, cluster *backup.Clust
 	return fmt.Errorf("%s: %s. %w", subject, state, ErrContinues)
 }
 
-// Load waits until the source that a model had is loaded, and returns the number of its servers and the source as it is recorded then.
+// Load waits until m's source is loaded. It returns the number of servers, and the source as it is recorded then.
 func (w Waiter) Load(ctx context.Context, name string, m wanted.Model) (servers int, loaded wanted.Source, err error) {
 	obstacle := "" // Only the agents know why a server does not start, and only a thorough look asks them.
 	warned := false
@@ -129,7 +129,7 @@ func (w Waiter) Load(ctx context.Context, name string, m wanted.Model) (servers 
 	return servers, loaded, err
 }
 
-// obstacle names a server for which the model's source waits, or returns "". It is lasting if a user must remove the cause.
+// obstacle names a server for which the model's source waits, or returns "". lasting is set if a user must remove the cause.
 func (o Observation) obstacle() (what string, lasting bool) {
 	// Unless the present servers load the source, they start again without their models.
 	s := o.Model.Source
@@ -147,10 +147,10 @@ func (o Observation) obstacle() (what string, lasting bool) {
 	return "", false
 }
 
-// Model waits until the model with a name and an id has the servers that are wanted. check may be nil, and
-// ends the wait with an error. Model also reports if these servers then refuse some calls.
+// Model waits until the given model has the servers that are wanted. If check is not nil, an error from it ends
+// the wait. Model also reports if these servers then refuse some calls.
 func (w Waiter) Model(ctx context.Context, name, id string, check func(Observation) error) error {
-	blocked := "" // which only a thorough look shows
+	blocked := "" // why a server cannot start; only a thorough poll finds that out
 	var cluster backup.Cluster
 	return w.until(ctx, "the change of "+name+" is not complete yet", &cluster, func(thorough bool) (string, error) {
 		var network Network
@@ -201,7 +201,7 @@ func (w Waiter) Model(ctx context.Context, name, id string, check func(Observati
 	})
 }
 
-// answers returns an error if a gateway answers with one for a model. Those that cannot be reached do not count.
+// answers returns an error if a gateway answers a call for the model with an error. Unreachable gateways do not count.
 func (w Waiter) answers(ctx context.Context, o Observation) error {
 	if o.Model.Challenger {
 		return nil

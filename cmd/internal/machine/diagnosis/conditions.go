@@ -8,13 +8,13 @@ import (
 	"github.com/jubatus/jubatus-go/internal/activity"
 )
 
-// viewLimit is the timeout of an observation for viewers.
+// viewLimit is the timeout of an observation for the web page and "jubatus top".
 const viewLimit = 3 * time.Second
 
 // Observer observes all clusters for the viewers of one process. The zero value is ready to use.
 type Observer struct{ shared Shared[[]Observation] }
 
-// Observe returns a recent result of the function Observe, without answers. The caller must not change it.
+// Observe returns a recent result of the function Observe, without calling servers or agents. The caller must not change it.
 func (v *Observer) Observe(ctx context.Context, c coord.Coordinator) ([]Observation, error) {
 	return v.shared.Get(ctx, func(ctx context.Context) ([]Observation, error) {
 		ctx, cancel := context.WithTimeout(ctx, viewLimit)

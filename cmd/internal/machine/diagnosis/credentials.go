@@ -30,7 +30,7 @@ type Credential struct {
 	Expires          time.Time
 }
 
-// Credentials returns those that a cluster has issued and not removed.
+// Credentials returns the expiring credentials that a cluster has issued and not removed.
 func Credentials(ctx context.Context, c coord.Coordinator) ([]Credential, error) {
 	certificates, err := issued.List(ctx, c)
 	if err != nil {

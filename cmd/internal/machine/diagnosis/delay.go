@@ -10,8 +10,8 @@ import (
 // maxDelay is the number of seconds within which servers should share an update.
 const maxDelay = 10
 
-// diagnoseDelay returns why a model's servers share their updates too late, and the solution, or nothing.
-// An interval that the user has given adds to the limit, and without one there is none.
+// diagnoseDelay returns why a model's servers share their updates too late, and the solution, or nothing. A MIX
+// interval that the user has set adds to the limit. If MIX by time is off, there is no limit.
 func (o Observation) diagnoseDelay() (what, do string) {
 	var worst, round float64
 	var impaired string
@@ -26,7 +26,7 @@ func (o Observation) diagnoseDelay() (what, do string) {
 			return x
 		}
 		limit, interval := float64(maxDelay), number("interval_sec")
-		if interval > 1 { // which the default schedule reports
+		if interval > 1 { // the default schedule reports an interval of 1
 			limit += interval
 		}
 		if delay := max(number("unshared_age"), number("mix_delay")); interval > 0 && delay > max(limit, worst) {
@@ -46,8 +46,8 @@ func (o Observation) diagnoseDelay() (what, do string) {
 	return what + ", because no MIX includes them", `look for "mix" and "diff" in the servers' logs, and check the network between them`
 }
 
-// diagnoseMissedMix returns a problem and its solution if the server at addr has missed the latest MIX. It does not
-// know that itself, so the master of that MIX reports it.
+// diagnoseMissedMix returns a problem and its solution if the server at addr has missed the latest MIX. The server
+// does not know that itself, so the master of that MIX reports it.
 func (o Observation) diagnoseMissedMix(addr string) (what, do string) {
 	for _, s := range o.registered {
 		master := s.Identity.Addr()

@@ -125,7 +125,7 @@ func repairDisk(status map[string]string) string {
 	return "free space or repair the disk of " + shell.Quote(status["state"]) + " on its machine; the server then continues by itself"
 }
 
-// resolveStuck returns the solution for a server that is below the floor.
+// resolveStuck returns the solution for a server that lacks updates that the manifest's floor requires.
 func (o Observation) resolveStuck() string {
 	if len(o.actives) > 0 {
 		return "wait until it has copied the model of an active server, or see in its log why it cannot"
@@ -188,7 +188,7 @@ func resolveRelease(release, steps string) string {
 func diagnoseMachines(record wanted.Record, machines []wanted.Machine) (problems []ensemble.Problem) {
 	for _, name := range slices.Sorted(maps.Keys(record.Leaving)) {
 		if d := record.Leaving[name]; d.Released && !d.Gone && len(record.Uses(name)) == 0 {
-			continue // a command on that machine has returned
+			continue // a removal that was run on that machine itself has already returned
 		}
 		what, do := Departure(record, name, machines)
 		problems = append(problems, ensemble.Problem{What: "the machine " + name + " is being removed: " + what, Do: do})

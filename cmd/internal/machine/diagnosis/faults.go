@@ -54,8 +54,8 @@ func (o Observation) excused() []string {
 	return slices.Sorted(maps.Keys(o.Withdrawn()))
 }
 
-// countExcused returns how many of the servers that the connected machines are to run are excused. That includes those
-// of a stalled agent.
+// countExcused returns how many of the servers that the connected machines are to run are excused. The servers of
+// a stalled agent count as excused.
 func (o Observation) countExcused() (n int) {
 	if len(o.actives) == 0 {
 		return 0
@@ -150,8 +150,8 @@ func (o Observation) faults() (faults []activity.Risk) {
 	return faults
 }
 
-// confirmed returns the reports without the peers that have no report themselves. All running servers report while
-// one does, so such a peer has been killed or is restarting, and the network is not to blame.
+// confirmed returns the reports without the complaints about peers that have no report themselves. While any server has a
+// report, all running servers have one, so such a peer has been killed or is restarting, and the network is not to blame.
 func (o Observation) confirmed() (reports health.Reports) {
 	running := map[string]bool{}
 	for _, r := range o.reports {

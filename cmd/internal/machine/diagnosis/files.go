@@ -14,12 +14,13 @@ import (
 // An agent at its limit of open files accepts no connection on which it could be asked. Its connection to the
 // coordination service still works, so it publishes its vitals there.
 
-// filesPath has an ephemeral node for each agent that lacks files.
+// filesPath has an ephemeral node for each agent that is short of file descriptors.
 const filesPath = coord.Root + "/open_files"
 
 const filesPeriod = 3 * time.Second
 
-// WatchFiles publishes the vitals of an agent while it lacks files, until ctx is done. It makes no requests otherwise.
+// WatchFiles publishes the vitals of an agent while it is short of file descriptors, until ctx is done. It makes
+// no requests otherwise.
 func WatchFiles(ctx context.Context, c coord.Coordinator, agent coord.Identity, measure func() activity.Vitals) {
 	path := filesPath + "/" + agent.String()
 	published := false

@@ -11,7 +11,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/access"
 )
 
-// GatewayNetwork is a fleet.Network.
+// GatewayNetwork is the part of fleet.Network that reads the status of gateways.
 type GatewayNetwork interface {
 	ProxyStatus(ctx context.Context, addr string) (map[string]string, error)
 }

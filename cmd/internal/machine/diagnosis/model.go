@@ -69,8 +69,8 @@ func (o Observation) stateWithRemedy() (state, remedy string) {
 // lasts. Both are empty if they do not differ.
 func (o Observation) Pending() (state, do string) { return o.pending(0) }
 
-// unfinished returns what a command still has to wait for, or nothing. That is as in Pending, except for the servers of
-// absent machines if the others work without them. These follow the change when they return.
+// unfinished returns what a command still has to wait for, or nothing. Unlike Pending, it ignores the servers of
+// absent machines if the other servers work without them. The absent servers follow the change when they rejoin.
 func (o Observation) unfinished() (state, do string) {
 	expected := 0
 	if o.worksWithoutAway() {
@@ -127,7 +127,7 @@ func (o Observation) pending(expected int) (state, do string) {
 	case working > m.Servers || registered != working || active != working:
 		return "retiring servers", wait
 	case len(absent) == 0 && len(o.away()) > 0:
-		return "retiring servers", wait // one has not finished leaving
+		return "retiring servers", wait // a server has not finished leaving
 	}
 	return "", ""
 }

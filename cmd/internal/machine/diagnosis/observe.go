@@ -22,27 +22,26 @@ import (
 const (
 	// recordLimit is the timeout for reading what is recorded about one cluster.
 	recordLimit = 10 * time.Second
-	// statusLimit is the timeout for a server's status.
 	statusLimit = 2 * time.Second
 )
 
 // Observation is the state of one cluster's servers.
 type Observation struct {
 	Cluster backup.Cluster
-	Name    string       // that users know; see wanted.Record.Name
+	Name    string       // the name that users know; see wanted.Record.Name
 	Model   wanted.Model // zero if the cluster is no wanted model
 
 	machines []wanted.Machine
 	leaving  map[string]wanted.Departure
-	children []visor.Child // of all machines that have answered
+	children []visor.Child // the servers of all agents that have answered
 
-	config     []byte // as stored; nil if there is none. Only Problems reads it
+	config     []byte // the stored configuration, or nil. Only Problems reads it
 	manifest   manifest.Manifest
 	unreadable error // why the manifest is unknown, or nil
 	registered manifest.Servers
 	actives    []coord.Identity
 	reports    health.Reports
-	answers    map[string]answer // of servers and of members that are away, by address
+	answers    map[string]answer // by address, from registered servers and from members that are away
 }
 
 // answer is the result of get_status.
@@ -54,15 +53,15 @@ type answer struct {
 // asked reports whether the server was called at all.
 func (a answer) asked() bool { return a.status != nil || a.err != nil }
 
-// Network is a fleet.Network.
+// Network is the part of fleet.Network that Observe needs.
 type Network interface {
 	Status(ctx context.Context, addr, name string) (map[string]string, error)
 	Children(ctx context.Context, agent string) ([]visor.Child, error)
 }
 
-// Observe returns the state of the wanted models and of all other clusters with a configuration, by name
-// and type. If name is not empty, it leaves out all but that model and its challenger. It calls all their servers and
-// agents concurrently, unless the network is nil. With etcd, its requests do not grow with the number of models.
+// Observe returns the state of the wanted models and of all other clusters with a configuration, sorted by name and type.
+// If name is not empty, it leaves out all but that model and its challenger. It calls all their servers and agents
+// concurrently, unless the network is nil. With etcd, the number of its requests does not grow with the number of models.
 func Observe(ctx context.Context, c coord.Coordinator, network Network, name string) ([]Observation, error) {
 	listing, cancel := context.WithTimeout(ctx, recordLimit)
 	defer cancel()
@@ -167,7 +166,7 @@ func ask(ctx context.Context, network Network, all []Observation, machines []wan
 		agents.Go(func() {
 			ctx, cancel := context.WithTimeout(ctx, statusLimit)
 			defer cancel()
-			children[i], _ = network.Children(ctx, m.Agent) // its servers show that it does not answer
+			children[i], _ = network.Children(ctx, m.Agent) // an error is ignored, because the agent's servers show the failure
 			for _, o := range all {
 				call(o, slices.DeleteFunc(o.unregistered(children[i]), func(addr string) bool { return slices.Contains(o.addresses(), addr) }))
 			}
@@ -182,7 +181,7 @@ func ask(ctx context.Context, network Network, all []Observation, machines []wan
 	}
 }
 
-// readRecords returns an observation without answers.
+// readRecords returns an observation from the coordination service alone, without calling servers.
 func readRecords(ctx context.Context, s manifest.Store) (o Observation, err error) {
 	ctx, cancel := context.WithTimeout(ctx, recordLimit)
 	defer cancel()
@@ -212,8 +211,8 @@ func (o Observation) unregistered(children []visor.Child) (all []string) {
 	return all
 }
 
-// addresses returns those of the registered servers and of the members that are away. The latter
-// may be running, and restoring their models.
+// addresses returns the addresses of the registered servers and of the members that are away. The latter may be
+// running, and restoring their models.
 func (o Observation) addresses() (all []string) {
 	for _, s := range o.registered {
 		all = append(all, s.Identity.Addr())

@@ -23,7 +23,7 @@ import (
 // probeLimit is the timeout of health.CheckMethod, and also the time in which a slow disk turns out to hang.
 const probeLimit = 4 * time.Second
 
-// Caller is a fleet.Network.
+// Caller is the part of fleet.Network that Probe needs.
 type Caller interface {
 	Call(ctx context.Context, addr, method string, args ...any) ([]byte, error)
 }
@@ -124,7 +124,7 @@ func readVitals(ctx context.Context, network Caller, process activity.Process) a
 	ctx, cancel := context.WithTimeout(ctx, statusLimit)
 	defer cancel()
 
-	const since = math.MaxFloat64 // which leaves out the log and the samples
+	const since = math.MaxFloat64 // a time in the future leaves out the log and the samples
 	reading := activity.Reading{Process: process, Sent: activity.Seconds(time.Now())}
 	result, err := network.Call(ctx, process.Addr, overview.Method, since)
 	if err != nil {
@@ -140,7 +140,7 @@ func readVitals(ctx context.Context, network Caller, process activity.Process) a
 	return reading
 }
 
-// merge returns one report for each server. A probed one replaces the published one, unless the server has withdrawn.
+// merge returns one report for each server. A probed report replaces the published one, unless the server has withdrawn.
 func merge(published, probed health.Reports) health.Reports {
 	byServer := map[coord.Identity]health.Report{}
 	for _, r := range slices.Concat(published, probed) {

@@ -15,7 +15,6 @@ import (
 // or stop normally take less.
 const settleTime = 4 * time.Second
 
-// pollPeriod is the time between two observations.
 const pollPeriod = 300 * time.Millisecond
 
 // Problems returns the problems of all machines, and the lasting ones of all clusters.
@@ -74,8 +73,8 @@ func addConfigs(ctx context.Context, c coord.Coordinator, clusters []Observation
 	return nil
 }
 
-// lasting repeats a search for settleTime, and returns the last findings about the subjects that
-// had one every time. It returns as soon as there are none.
+// lasting repeats a search for settleTime. It returns the last findings about the subjects that had a finding in
+// every search, and returns early once there are none.
 func lasting(ctx context.Context, search func(context.Context) ([]finding, error)) ([]finding, error) {
 	deadline := time.Now().Add(settleTime)
 	findings, err := search(ctx)

@@ -50,7 +50,7 @@ type voter struct {
 	running bool
 }
 
-// votersOf returns none for an etcd that Jubatus does not host.
+// votersOf returns the voting members in a survey, or none for an etcd that Jubatus does not host.
 func votersOf(s *ensemble.Survey) (voters []voter) {
 	if s.Ensemble == nil {
 		return nil
@@ -94,9 +94,9 @@ func assess(clusters []Observation, voters []voter, connected int) (risks []acti
 	return risks
 }
 
-// coordinationRisk reports whether the voters would lose their majority with one machine.
+// coordinationRisk reports whether the voters would lose their majority if one machine failed.
 func coordinationRisk(voters []voter) (risk activity.Risk, found bool) {
-	votes := map[string]int{} // of running voters, by host
+	votes := map[string]int{} // the number of running voters, by host
 	running := 0
 	for _, v := range voters {
 		if v.running {
@@ -131,7 +131,7 @@ const restoreMachines = "start the machines that are away, or replace them"
 
 const restoreWithdrawn = "remove the cause for which a server has withdrawn"
 
-// risk reports whether a model would lose data with one machine.
+// risk reports whether a model would lose data if one machine failed.
 func (o Observation) risk() (risk activity.Risk, found bool) {
 	servers := o.activeByMachine()
 	machines := slices.Sorted(maps.Keys(servers))

@@ -30,7 +30,7 @@ func (e Ensemble) AdvanceIDs(ctx context.Context, c coord.Coordinator) error {
 	return e.look(ctx, machines).AdvanceIDs(ctx)
 }
 
-// look asks the slots of some machines, and all that they mention.
+// look surveys the slots of the given machines, and all slots that these mention.
 func (e Ensemble) look(ctx context.Context, machines []wanted.Machine) *ensemble.Survey {
 	var all []string
 	for _, m := range machines {
@@ -39,7 +39,7 @@ func (e Ensemble) look(ctx context.Context, machines []wanted.Machine) *ensemble
 	return ensemble.Look(ctx, e.Certs, slots(all))
 }
 
-// slots returns the valid ones of some addresses.
+// slots parses addresses as slots, and leaves out the invalid ones.
 func slots(addresses []string) (all []ensemble.Slot) {
 	for _, a := range addresses {
 		if one, err := ensemble.ParseSlots(a); err == nil {
@@ -69,7 +69,7 @@ func (e Ensemble) Release(ctx context.Context, c coord.Coordinator, d wanted.Dep
 	}
 	now := s.Ensemble
 	chosen := slices.Contains(now.Wanted, d.Slot) || d.Slot != "" && now.Learner == d.Slot
-	if chosen || slices.Contains(offers, d.Slot) && now.Voters > 0 { // removing it also withdraws its offer
+	if chosen || slices.Contains(offers, d.Slot) && now.Voters > 0 { // removing the slot also withdraws its offer
 		return false, s.Change(ctx, slots(successor(now, d.Slot, staying, offers)), slots([]string{d.Slot}))
 	}
 	if !moved(ctx, s, d.Slot, staying, e.look) {
@@ -78,7 +78,7 @@ func (e Ensemble) Release(ctx context.Context, c coord.Coordinator, d wanted.Dep
 	if d.Gone {
 		return true, nil
 	}
-	issuers, err := coord.FetchNodes(ctx, c, cert.AuthoritiesPath) // one that stays must have the authority's key
+	issuers, err := coord.FetchNodes(ctx, c, cert.AuthoritiesPath) // a machine that stays must have the authority's key
 	return slices.ContainsFunc(staying, func(m wanted.Machine) bool {
 		return slices.ContainsFunc(issuers, func(id coord.Identity) bool { return id.Addr() == m.Agent })
 	}), err
@@ -87,7 +87,7 @@ func (e Ensemble) Release(ctx context.Context, c coord.Coordinator, d wanted.Dep
 // startLimit is how long a slot may be silent because its member is starting. It leaves the planner most of its round.
 const startLimit = 4 * time.Second
 
-// surveyor asks the slots of some machines.
+// surveyor surveys the slots of the given machines.
 type surveyor func(context.Context, []wanted.Machine) *ensemble.Survey
 
 // moved reports whether a slot's member has moved, given a first survey. A silent successor on a connected machine

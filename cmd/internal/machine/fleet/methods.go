@@ -18,8 +18,8 @@ import (
 
 // This file has both sides of the methods that agents of "jubatus up" offer to other nodes.
 const (
-	methodPut   = "put_source"   // file, offset, part, whether it is the last
-	methodCheck = "check_config" // type, configuration
+	methodPut   = "put_source"   // arguments: file, offset, part, whether it is the last part
+	methodCheck = "check_config" // arguments: type, configuration
 )
 
 const (

@@ -45,7 +45,7 @@ func (n Network) Call(ctx context.Context, addr, method string, args ...any) ([]
 	return c.CallArgs(ctx, method, args...)
 }
 
-// Status returns the status of a server of the cluster with a name.
+// Status returns the status of a server of the named cluster.
 func (n Network) Status(ctx context.Context, addr, name string) (map[string]string, error) {
 	return n.status(ctx, addr, "get_status", name)
 }

@@ -20,7 +20,7 @@ const methodProbe = "probe_disk"
 // probeLimit leaves an agent the time to report that its disk hangs.
 const probeLimit = wanted.HungProbe + time.Second
 
-// HandleProbe adds that method to an agent's server.
+// HandleProbe adds methodProbe to an agent's server.
 func HandleProbe(s *rpc.Server, probes wanted.DiskProbes) {
 	s.HandleUnbounded(methodProbe, func(ctx context.Context, _ *rpc.Request, out []byte) ([]byte, error) {
 		ctx, cancel := context.WithTimeout(ctx, probeLimit)

@@ -25,7 +25,7 @@ const (
 const (
 	// callBacks is the number of connections that must succeed in a row, because each lookup may ask another cache.
 	callBacks = 5
-	// callBackLimit is the time for each of them.
+	// callBackLimit is the timeout of each of these connections.
 	callBackLimit = time.Second
 	reachPause    = 500 * time.Millisecond
 )
@@ -68,7 +68,7 @@ func (n Network) callBack(ctx context.Context, addr, machine string) error {
 }
 
 // AwaitReachable returns nil when all other connected machines reach this one's agent at addr. When ctx ends
-// first, it returns the last obstacle. Machines of release 272f884 and earlier never confirm it.
+// first, it returns the last obstacle. Machines that lack the method call_back never confirm it.
 func (n Network) AwaitReachable(ctx context.Context, c coord.Coordinator, addr string) error {
 	obstacle := n.reachable(ctx, c, addr)
 	for obstacle != nil && wait.Sleep(ctx, reachPause) {

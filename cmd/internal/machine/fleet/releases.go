@@ -15,8 +15,8 @@ import (
 // askReleaseLimit is how long a process has to state its release.
 const askReleaseLimit = 2 * time.Second
 
-// CheckMachines returns an error of the kind version.ErrTooOld if a connected machine runs such a release. It ignores
-// the machine with the name except.
+// CheckMachines returns an error of the kind version.ErrTooOld if a connected machine runs a release that is too
+// old. It ignores the machine named except.
 func CheckMachines(ctx context.Context, c coord.Coordinator, except string) error {
 	machines, err := wanted.Machines(ctx, c)
 	if err != nil {
@@ -25,8 +25,8 @@ func CheckMachines(ctx context.Context, c coord.Coordinator, except string) erro
 	return wanted.CheckReleases(machines, except)
 }
 
-// CheckProcesses is like CheckMachines for the proxies of a type, and for the servers of its model with a name. An empty
-// name stands for all its models. These processes need not belong to a machine of "jubatus up".
+// CheckProcesses is like CheckMachines for the proxies of a type, and for the servers of the named model. An empty
+// name stands for all models of the type. These processes need not belong to a machine of "jubatus up".
 func (n Network) CheckProcesses(ctx context.Context, c coord.Coordinator, typ, name string) (err error) {
 	names := []string{name}
 	if name == "" {
@@ -47,7 +47,8 @@ func (n Network) CheckProcesses(ctx context.Context, c coord.Coordinator, typ, n
 // statusCall asks the process at an address for its status.
 type statusCall func(ctx context.Context, addr string) (map[string]string, error)
 
-// checkRegistered checks the releases of the processes that have their entries in a directory. kind begins their names.
+// checkRegistered checks the releases of the processes that have their entries in a directory. kind is the prefix
+// of the processes' names in errors.
 func checkRegistered(ctx context.Context, c coord.Coordinator, dir, kind string, status statusCall) error {
 	entries, err := c.List(ctx, dir, nil)
 	if err != nil {

@@ -15,10 +15,10 @@ type Transfer struct {
 	Network
 	AdvanceIDs func(context.Context, coord.Coordinator) error // as in backup.Servers.AdvanceIDs
 
-	archive *backup.Archive // the last one, because verifying it reads all its models
+	archive *backup.Archive // the last archive, cached because verifying it reads all its models
 	path    string
 
-	staged map[string]backup.Staged // of the archive, by cluster
+	staged map[string]backup.Staged // the staged models of that archive, by cluster
 }
 
 // Hold implements wanted.Transfer.

@@ -13,11 +13,11 @@ func States(base, typ, name string) string {
 	return filepath.Join(base, "servers", clusterFolder(typ, name))
 }
 
-// longestFolder is the length up to which the name of a folder has that of the cluster.
+// longestFolder is the maximum length of a folder's name that spells out the cluster's name.
 const longestFolder = 200
 
-// clusterFolder returns the name of the folder for the servers of a cluster. All names are
-// different and valid, whatever characters the cluster's has.
+// clusterFolder returns the name of the folder for the servers of a cluster. The result is unique and valid,
+// whatever characters the cluster's name has.
 func clusterFolder(typ, name string) string {
 	folder := typ + "_" + url.QueryEscape(name)
 	if len(folder) > longestFolder {

@@ -20,7 +20,7 @@ import (
 // Models are the files of the wanted models on a machine of "jubatus up". The names of saved files do
 // not identify a model, so each name has a directory for them, which stays through promotions. It implements wanted.Saves.
 type Models struct {
-	Saves string // has these directories
+	Saves string // the parent of the directories for saves
 	Base  string // as in States
 	Log   *slog.Logger
 }
@@ -48,8 +48,8 @@ func (m Models) Claim(typ, name, id string) error {
 	return m.adoptSecond(typ, name)
 }
 
-// adoptSecond moves the saves that a cluster NAME@2 has written under release 1.4.0 to those of its name. If the other
-// cluster has saved the same file, both stay where they are.
+// adoptSecond moves the saves of a cluster NAME@2 from the layout of release 1.4.0 to the directory of NAME. If
+// the other cluster has saved the same file, both stay where they are.
 func (m Models) adoptSecond(typ, name string) (err error) {
 	from := filepath.Join(m.Saves, clusterFolder(typ, name))
 	names, _ := fs.Glob(os.DirFS(from), "*.jubatus") // the pattern is valid
@@ -68,7 +68,7 @@ func (m Models) claim(typ, name, id string) error {
 	if string(before) == id || err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	if err == nil { // the machine was absent when that model was deleted, or a backup was restored
+	if err == nil { // the directory belongs to another model, which was deleted while the machine was absent, or replaced by a restore
 		if err := errors.Join(m.markStates(typ, name, before), m.markStates(typ, wanted.Rival(name), before)); err != nil {
 			return err
 		}
@@ -96,7 +96,7 @@ func (m Models) markStates(typ, name string, id []byte) (err error) {
 
 // modelID returns the content of a directory's idFile, or "".
 func modelID(dir string) string {
-	id, _ := os.ReadFile(filepath.Join(dir, idFile)) // most have none
+	id, _ := os.ReadFile(filepath.Join(dir, idFile)) // most directories have no such file
 	return string(id)
 }
 
@@ -107,11 +107,11 @@ func (m Models) Erase(typ, name string) error {
 	if err := eraseMatches(states, "*", modelID(m.dir(typ, name))); err != nil {
 		return err
 	}
-	_ = os.Remove(states) // if it is empty
+	_ = os.Remove(states) // succeeds only if the folder is empty
 	return nil
 }
 
-// EraseSaves implements wanted.Saves. Like Erase, it spares those of other models.
+// EraseSaves implements wanted.Saves. Like Erase, it spares the saves of other models.
 func (m Models) EraseSaves(typ, name string) error {
 	clusters := wanted.Clusters(name)
 	if err := eraseMatches(m.Saves, clusterFolder(typ, clusters[0])+"@*", modelID(m.dir(typ, name))); err != nil {
@@ -120,7 +120,7 @@ func (m Models) EraseSaves(typ, name string) error {
 	return errors.Join(os.RemoveAll(filepath.Join(m.Saves, clusterFolder(typ, clusters[1]))), os.RemoveAll(m.dir(typ, name)))
 }
 
-// eraseMatches deletes the entries of a folder that match a pattern, unless they have another model's id than own.
+// eraseMatches deletes the entries of a folder that match a pattern, unless they have a model id other than own.
 func eraseMatches(folder, pattern, own string) error {
 	names, err := fs.Glob(os.DirFS(folder), pattern)
 	for _, name := range names {
@@ -132,13 +132,13 @@ func eraseMatches(folder, pattern, own string) error {
 	return err
 }
 
-// AdoptShared moves the saves of release 1.3.0, which all models had in one directory, to those of their
+// AdoptShared moves the saves of release 1.3.0, which all models had in one directory, to the directories of their
 // models. A file whose model is deleted or uncertain stays, and no server loads it.
 func (m Models) AdoptShared() {
 	names, _ := fs.Glob(os.DirFS(m.Saves), "*.jubatus") // the pattern is valid
 	for _, name := range names {
 		path := filepath.Join(m.Saves, name)
-		if info, err := os.Stat(path); err == nil && info.IsDir() { // of a model with such a name
+		if info, err := os.Stat(path); err == nil && info.IsDir() { // the directory of a model whose name ends with .jubatus
 			continue
 		}
 		folder, err := m.savedBy(path)
@@ -158,8 +158,8 @@ func (m Models) AdoptShared() {
 	}
 }
 
-// savedBy returns the clusterFolder of the model that has saved a file: of the state directories with the
-// file's type and port, the last one that was created before it. Their locks are written only then.
+// savedBy returns the clusterFolder of the model that has saved a file. Among the state directories with the file's type
+// and port, it chooses the last one that was created before the file. A directory's lock file has its creation time.
 func (m Models) savedBy(path string) (folder string, err error) {
 	system, err := modelfile.Describe(path)
 	if err != nil {

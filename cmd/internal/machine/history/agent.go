@@ -29,15 +29,15 @@ import (
 
 // Agent is the part of a machine that has versions. It implements wanted.History.
 type Agent struct {
-	Machine string // its name
+	Machine string // the machine's name
 	Store   versions.Store
 	Sources wanted.Files
 	Network fleet.Network
-	Probes  wanted.DiskProbes // those of the machine's wanted.Reconciler, or nil
+	Probes  wanted.DiskProbes // the probes of the machine's wanted.Reconciler, or nil
 	Log     *slog.Logger
 
 	coordinator atomic.Pointer[coord.Coordinator] // set while Run runs
-	histories   sync.Map                          // of *history, by id
+	histories   sync.Map                          // maps ids to *history
 	turns       turns
 }
 
@@ -80,7 +80,7 @@ func (a *Agent) Run(ctx context.Context, c coord.Coordinator, cached func() (*wa
 	running.Go(func() { a.Store.Guard(ctx, a.Log) })
 	workers := map[string]*worker{} // by history
 	var last *wanted.Record
-	var models map[string]Model // of last
+	var models map[string]Model // the models of the last record
 	var orphans map[string]time.Time
 	for swept := (time.Time{}); wait.Sleep(ctx, versions.Tick); {
 		record, machines := cached()
@@ -120,23 +120,23 @@ func (a *Agent) Run(ctx context.Context, c coord.Coordinator, cached func() (*wa
 // worker does the regular work for one history, one step at a time.
 type worker struct {
 	// Only Run uses these.
-	watched string // the cluster
+	watched string // the cluster whose manifest is watched
 	changes <-chan struct{}
 	unwatch context.CancelFunc
-	record  *wanted.Record // the last one in which the model was compared; nil after a change of the manifest
-	model   Model          // with which the last step began
+	record  *wanted.Record // the record in which the model was last compared; nil after a change of the manifest
+	model   Model          // the model with which the last step began
 
 	untraced atomic.Bool // the manifest may have an epoch that the lineage lacks
 
-	busy atomic.Bool // guards the rest
+	busy atomic.Bool // guards the following fields
 
 	seen   string    // the model's versions and machines when they were last replicated
 	next   time.Time // when to replicate them in any case
 	logged string    // the last error
-	rest   time.Time // before which a step has nothing to do, unless the model or its manifest changes
+	rest   time.Time // until then, a step has nothing to do, unless the model or its manifest changes
 }
 
-// begin reports whether the worker has become busy, because a step may have something to do.
+// begin marks the worker as busy if a step may have something to do, and reports whether it did.
 func (w *worker) begin(record *wanted.Record, m Model) bool {
 	if w.busy.Load() {
 		return false
@@ -190,7 +190,7 @@ func (w *worker) watch(ctx context.Context, c coord.Coordinator, m Model) {
 }
 
 const (
-	replicatePeriod = 10 * time.Minute // which also lets versions expire
+	replicatePeriod = 10 * time.Minute // replicating also deletes expired versions
 	failurePause    = 5 * time.Second
 )
 
@@ -272,19 +272,20 @@ func redate(ctx context.Context, c coord.Coordinator, cached Model) error {
 
 var errChanged = errors.New("the model has been replaced meanwhile")
 
-// undoDelay is how long the servers may take to ask for the version that undoes the method load.
+// undoDelay is how long servers may take to request the version that preserves a model before the method load replaces it.
 const undoDelay = 2 * time.Second
 
-// settled reports whether the version of a replaced model is no longer expected. That must precede those of the new one.
+// settled reports whether a version of the replaced model is no longer expected. That version must precede the
+// versions of the new model.
 func (h *history) settled(r versions.Replacement) bool {
 	undone := time.Unix(0, h.undone.Load())
 	isKept := undone.After(r.Time) && !clock.InFuture(undone, time.Now())
 	return r.Cause != versions.Load || time.Since(r.Time).Abs() > undoDelay || isKept
 }
 
-// eraseOrphans deletes the histories that no model has had for the default time of versions. The machine was absent
-// when the model was deleted, or a restore has removed the model and may be undone. before has the result of the last
-// call, which is since when each history is an orphan.
+// eraseOrphans deletes the histories that have belonged to no model for the default retention time. The machine
+// was absent when the model was deleted, or a restore has removed the model and may be undone. It returns since
+// when each history has been an orphan, and before is the result of the last call.
 func (a *Agent) eraseOrphans(models map[string]Model, before map[string]time.Time) map[string]time.Time {
 	since := map[string]time.Time{}
 	for _, id := range a.Store.Histories() {
@@ -306,7 +307,7 @@ func (a *Agent) Keep(ctx context.Context, c coord.Coordinator, name string, r ve
 // Holds implements wanted.History.
 func (a *Agent) Holds(id string) bool { return len(a.Store.List(id)) > 0 }
 
-// Erase implements wanted.History. It first ends all that could add a version.
+// Erase implements wanted.History. It first stops all work that could add a version.
 func (a *Agent) Erase(id string) error {
 	h := a.history(id)
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
@@ -324,10 +325,10 @@ func (a *Agent) Erase(id string) error {
 	return a.Store.Erase(id)
 }
 
-// The methods of agents besides those of package versions. They have a versions.Request, too.
+// The methods of agents besides those of package versions. Their argument is a versions.Request, too.
 const (
-	methodReplicate = "copy_versions" // returns when the machine has all that fit
-	methodStage     = "stage_version" // returns the file of a source with the version
+	methodReplicate = "copy_versions" // returns when the machine has all versions that fit on its disk
+	methodStage     = "stage_version" // returns the name of a source file with the version
 )
 
 // Handle adds the methods to the agent's server.

@@ -22,7 +22,7 @@ import (
 )
 
 const (
-	listLimit = 2 * time.Second // for an agent's list
+	listLimit = 2 * time.Second // the timeout for listing an agent's versions
 	// Limit is how long it may take to keep, copy or load a version.
 	Limit = time.Hour
 )
@@ -39,8 +39,8 @@ type Client struct {
 	Network     fleet.Network
 }
 
-// Keep returns the version that has the present model of a name, which it adds if necessary. That is zero if the model
-// keeps no versions, or has never learned anything.
+// Keep returns a version with the present state of the named model, and adds one if necessary. The result is zero
+// if the model keeps no versions, or has never learned anything.
 func (c Client) Keep(ctx context.Context, name string, r versions.Request) (v versions.Version, err error) {
 	m, err := read(ctx, c.Coordinator, func(m Model) bool { return m.Name == name })
 	if errors.Is(err, errNone) || err == nil && !m.Versions.Keeps() {
@@ -60,8 +60,8 @@ func (c Client) Keep(ctx context.Context, name string, r versions.Request) (v ve
 	return v, err
 }
 
-// keepOn asks an agent for a version, and waits for as long as that answers other calls. If it is replaceable, the wait
-// also ends when its machine turns out to be degraded, because an agent whose disk hangs still answers.
+// keepOn asks an agent for a version, and waits for as long as the agent answers other calls. If replaceable is set,
+// the wait also ends when its machine turns out to be degraded, because an agent whose disk hangs still answers.
 func (c Client) keepOn(ctx context.Context, holder wanted.Machine, replaceable bool, r versions.Request) (versions.Version, error) {
 	agent := holder.Agent
 	ctx, cancel := context.WithCancel(ctx)
@@ -84,7 +84,7 @@ func (c Client) keepOn(ctx context.Context, holder wanted.Machine, replaceable b
 func (c Client) degraded(ctx context.Context, machine string) bool {
 	ctx, cancel := context.WithTimeout(ctx, fleet.RequestLimit)
 	defer cancel()
-	all, _ := wanted.MachinesByHealth(ctx, c.Coordinator) // none are known after an error
+	all, _ := wanted.MachinesByHealth(ctx, c.Coordinator) // after an error, no machine counts as degraded
 	return slices.ContainsFunc(all, func(m wanted.Machine) bool { return m.Name == machine && m.Degraded })
 }
 
@@ -101,10 +101,10 @@ func (c Client) KeepCluster(ctx context.Context, typ, cluster string, r versions
 type Found struct {
 	Model
 	listings map[string]versions.Listing // by machine
-	err      error                       // of the model's machines that have not answered
+	err      error                       // the errors of the model's machines that have not answered
 }
 
-// Find asks for the versions of the model with a name. It fails if no machine of the model answers.
+// Find asks for the versions of the named model. It fails if no machine of the model answers.
 func (c Client) Find(ctx context.Context, name string) (Found, error) {
 	m, err := read(ctx, c.Coordinator, func(m Model) bool { return m.Name == name })
 	if errors.Is(err, errNone) {
@@ -163,7 +163,7 @@ func (f Found) Entries() (all []versions.Entry) {
 		}
 		all = versions.Merge(all, l.Entries)
 	}
-	if !f.Versions.Keeps() { // they are being deleted
+	if !f.Versions.Keeps() { // the remaining versions are being deleted
 		return nil
 	}
 	return all
@@ -230,7 +230,7 @@ func (c Client) listAll(ctx context.Context, machine wanted.Machine, models []Mo
 	return all
 }
 
-// try calls do with one machine after another that has a version, until that succeeds.
+// try calls do for each machine that has the version, until a call succeeds.
 func (f Found) try(among []wanted.Machine, number uint64, do func(wanted.Machine) error) (err error) {
 	for _, m := range among {
 		if _, has := versions.Find(f.listings[m.Name].Entries, number); !has {
@@ -248,7 +248,7 @@ func (f Found) try(among []wanted.Machine, number uint64, do func(wanted.Machine
 	return err
 }
 
-// Download writes the backup of a version to a path. It passes over damaged copies.
+// Download writes the backup of a version to a path. It skips damaged copies.
 func (c Client) Download(ctx context.Context, f Found, v versions.Version, path string) error {
 	return f.try(f.connected, v.Number, func(m wanted.Machine) error {
 		from := c.Network.Client(m.Agent, fleet.RequestLimit)

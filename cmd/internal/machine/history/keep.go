@@ -20,13 +20,11 @@ import (
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
-// This file adds versions.
-
-// keepScheduled adds a scheduled version of a cached model if that has changed.
+// keepScheduled adds a scheduled version if the model has changed. cached is the model as this agent last saw it.
 func (a *Agent) keepScheduled(ctx context.Context, c coord.Coordinator, cached Model) error {
 	r := versions.Request{ID: cached.Versions.ID}
 
-	// A model that learns nothing is due every minute, and keep reads the record of all models.
+	// Checking first is cheaper: a model that learns nothing is due every minute, and keep reads the record of all models.
 	if a.history(r.ID).Unchanged(ctx, &servers{Model: cached, c: c, network: a.Network, request: r}, cached.Versions.Last) {
 		return nil
 	}
@@ -35,7 +33,7 @@ func (a *Agent) keepScheduled(ctx context.Context, c coord.Coordinator, cached M
 	return err
 }
 
-// keep adds a version of a model if that has changed, and returns the one that has the present model.
+// keep adds a version if the model has changed, and returns the version that has its present state.
 func (a *Agent) keep(ctx context.Context, c coord.Coordinator, r versions.Request) (versions.Version, error) {
 	h, asked := a.history(r.ID), time.Now()
 	ctx, end, err := h.Begin(ctx, r.Cause)
@@ -43,7 +41,7 @@ func (a *Agent) keep(ctx context.Context, c coord.Coordinator, r versions.Reques
 		return versions.Version{}, err
 	}
 	defer end()
-	// A proxy sends clear and load to all servers, and each of them asks.
+	// A proxy sends clear and load to all servers, and each of them requests a version.
 	if r.Epoch != nil && h.last.cause == r.Cause && (h.last.ended.After(asked) || r.Previous && h.last.epoch == *r.Epoch && h.last.Number != 0) {
 		return h.last.Version, nil
 	}
@@ -107,8 +105,8 @@ func (a *Agent) Import(ctx context.Context, c coord.Coordinator, id string, s wa
 // slowestCopy is the rate, in bytes a second, for which spread waits.
 const slowestCopy = 20 << 20
 
-// spread waits until the other machines of a model have copied its last version. One that fails or is degraded
-// does that later by itself.
+// spread waits until the other machines of a model have copied its last version. A machine that fails or is
+// degraded copies it later by itself.
 func (a *Agent) spread(ctx context.Context, m Model, size int64) {
 	ctx, cancel := context.WithTimeout(ctx, 2*listLimit+time.Duration(size/slowestCopy)*time.Second)
 	defer cancel()
@@ -123,14 +121,14 @@ func (a *Agent) spread(ctx context.Context, m Model, size int64) {
 	calls.Wait()
 }
 
-// servers are those of a model. They implement versions.Model.
+// servers are the servers of one model. They implement versions.Model.
 type servers struct {
 	Model
 	c        coord.Coordinator
 	network  fleet.Network
 	request  versions.Request
 	numbered func(number uint64) // is called before a new version is listed
-	epoch    uint64              // of the reports
+	epoch    uint64              // the epoch of the servers' reports
 }
 
 func (s *servers) report(ctx context.Context, addr string) (versions.Report, error) {
@@ -146,7 +144,7 @@ func (s *servers) report(ctx context.Context, addr string) (versions.Report, err
 // sessionLimit is how long a server that was killed may still be registered.
 const sessionLimit = 15 * time.Second
 
-// Reports waits for a command until the servers that do not answer have lost their sessions.
+// Reports returns the servers' reports. For a command, it waits until the servers that do not answer have lost their sessions.
 func (s *servers) Reports(ctx context.Context) ([]versions.Report, error) {
 	for end := time.Now().Add(sessionLimit); ; {
 		all, err := s.reports(ctx)
@@ -171,7 +169,7 @@ func (s *servers) reports(ctx context.Context) (all []versions.Report, err error
 	return all, err
 }
 
-// Save writes a backup. That before a command is quick, and the others keep no call waiting.
+// Save writes a backup. A backup before a command is made quickly, and the scheduled ones do not block calls.
 func (s *servers) Save(ctx context.Context, path string, room func(int64) error) (examples *uint64, err error) {
 	client := mix.NewClient(s.network.Certs, s.network.Dial)
 	all, get := backup.Connect(s.c, client), client.Model

@@ -19,7 +19,7 @@ type Model struct {
 	staying   []wanted.Machine
 }
 
-// modelsWithVersions returns the models that have a history, by its id.
+// modelsWithVersions returns the models that have a history, by the history's id.
 func modelsWithVersions(r wanted.Record, machines []wanted.Machine) map[string]Model {
 	all, staying := map[string]Model{}, r.Staying(machines)
 	for cluster, m := range r.Models {
@@ -33,7 +33,7 @@ func modelsWithVersions(r wanted.Record, machines []wanted.Machine) map[string]M
 // errNone is the error for a model without a history.
 var errNone = errors.New("the model has been deleted, or has no versions")
 
-// read returns the model for which is reports true, without a cache.
+// read returns the model that satisfies the predicate is, bypassing the cache.
 func read(ctx context.Context, c coord.Coordinator, is func(Model) bool) (Model, error) {
 	r, err := wanted.Read(ctx, c)
 	if err != nil {
@@ -72,7 +72,7 @@ func (m Model) owner() (wanted.Machine, bool) {
 func (m Model) changing() bool {
 	placed := 0
 	for _, machine := range m.holders() {
-		if !machine.Degraded { // whose surplus servers stay until the fault has ended
+		if !machine.Degraded { // a degraded machine keeps its surplus servers until the fault has ended
 			placed += m.Machines[machine.Name]
 		}
 	}

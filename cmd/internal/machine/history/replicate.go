@@ -18,7 +18,7 @@ func (a *Agent) replicate(ctx context.Context, c coord.Coordinator, m Model) err
 	switch {
 	case !m.Versions.Keeps():
 		return a.Erase(m.Versions.ID)
-	case m.Versions.Last == 0 && m.Restored == "": // there has never been one
+	case m.Versions.Last == 0 && m.Restored == "": // the model has never had a version
 		return nil
 	case m.Machines[a.Machine] > 0:
 		return a.fetch(ctx, c, m)
@@ -90,7 +90,7 @@ func (a *Agent) handOver(ctx context.Context, c coord.Coordinator, id string) er
 	}
 	defer h.replicating.Unlock()
 	if now, err := read(ctx, c, withID(id)); err != nil || !maps.Equal(now.Machines, m.Machines) {
-		return err // the change begins another attempt
+		return err // the change of the record triggers another attempt
 	}
 	return a.Store.Erase(id)
 }

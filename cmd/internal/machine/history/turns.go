@@ -16,7 +16,7 @@ const (
 )
 
 // turns lets the regular steps that change the record of wanted models run one after another. Many models are often due
-// together. If each of their steps then had to be repeated after the write of every other, etcd would be overloaded.
+// together. If each of their steps then had to be retried after every other step's write, etcd would be overloaded.
 type turns struct {
 	held    wait.Mutex
 	running atomic.Int64 // the step that has the turn, and those that have exceeded their limits
@@ -40,7 +40,7 @@ func (t *turns) take(ctx context.Context, step func() error) error {
 	return err
 }
 
-// limitBeside returns the limit of a step that begins while some others are overdue.
+// limitBeside returns the time limit of a step that begins while the given number of other steps are overdue.
 func limitBeside(overdue int64) time.Duration {
 	limit := turnLimit
 	for ; overdue > 0 && limit < longestTurn; overdue-- {

@@ -29,11 +29,11 @@ type Target struct {
 	Name    string
 	Cluster string
 	Model   wanted.Model
-	Config  string // the stored one
+	Config  string // the stored configuration
 
 	// Restart is the configuration with which its servers must start again, or "" if they can continue.
 	Restart string
-	Broken  bool // that is because none of them can use the present model
+	Broken  bool // whether the servers restart because none of them can use the present model
 
 	Source *wanted.Source // set by Record
 }
@@ -50,7 +50,7 @@ func (t Target) ChangesMoreThanGuesses() bool {
 		return true
 	}
 
-	present, _ := config.Parse([]byte(t.Config)) // both are valid, because they fit
+	present, _ := config.Parse([]byte(t.Config)) // both configurations are valid, because fits has parsed them
 	next, _ := config.Parse([]byte(t.Restart))
 	return !declared.Compatible(present, next)
 }
@@ -70,9 +70,9 @@ func Same(a, b string) bool {
 	return errX == nil && errY == nil && config.Equal(x, y)
 }
 
-// configFor returns the configuration of a model that gets data which were learned with another one. With exact, or if the data
-// need it, that is the other one. Otherwise the present one stays, apart from its declarations of columns: a loaded model
-// brings its own along, but clear returns to those of the stored configuration.
+// configFor returns the configuration for a model whose new data were learned with the configuration learned. With exact,
+// or if the data do not fit the present configuration, the result is learned. Otherwise the present one stays, except for
+// its declarations of columns: a loaded model brings its own, but clear returns to those of the stored configuration.
 func configFor(typ, present, learned string, exact bool) string {
 	if Same(present, learned) {
 		return present
@@ -81,13 +81,13 @@ func configFor(typ, present, learned string, exact bool) string {
 		return learned
 	}
 
-	own, _ := config.Parse([]byte(present)) // both are valid, because they fit
+	own, _ := config.Parse([]byte(present)) // both configurations are valid, because fits has parsed them
 	other, _ := config.Parse([]byte(learned))
 	combined := declared.WithColumnsOf(own, other)
 	switch {
 	case declared.Same(own, other):
 		return present
-	case config.Equal(combined, other): // which keeps the user's layout
+	case config.Equal(combined, other): // returning the text unchanged keeps the user's formatting
 		return learned
 	}
 	return config.Encode(combined)
@@ -99,8 +99,8 @@ func fits(typ, present, learned string) bool {
 	return err == nil && durable.Keeps(typ, learned, v)
 }
 
-// Prepare returns the target for data that were learned with a configuration. The model gets that if the data need it, or
-// with exact if it differs at all. Prepare changes nothing.
+// Prepare returns the target for data that were learned with the configuration learned. The model gets that
+// configuration if the data need it, or with exact if it differs at all. Prepare changes nothing.
 func (c Client) Prepare(ctx context.Context, name, learned string, exact bool) (Target, error) {
 	all, err := diagnosis.Observe(ctx, c.Coordinator, c.Network, name)
 	if err != nil {
@@ -188,7 +188,7 @@ func (c Client) setSource(ctx context.Context, r *wanted.Record, t Target) error
 // Result is what a replacement has done.
 type Result struct {
 	Servers int
-	Undo    versions.Undo // of which only the number is known
+	Undo    versions.Undo // only its version number is set
 }
 
 // Await waits until a recorded target answers with its new data.
@@ -213,7 +213,7 @@ func Advice(name string, undo versions.Undo) string {
 	return ""
 }
 
-// ChallengerNote returns a line on the challenger of a target, unless it has none or that is replaced, too.
+// ChallengerNote returns a line on the challenger of a target, unless it has none or the challenger is replaced, too.
 func (c Client) ChallengerNote(ctx context.Context, t Target) string {
 	record, err := wanted.Read(ctx, c.Coordinator)
 	other := record.Models[wanted.Rival(t.Cluster)]

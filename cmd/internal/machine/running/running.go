@@ -25,19 +25,19 @@ import (
 
 // Process describes a process. Its ports are in the file's name, which a full disk can usually still store.
 type Process struct {
-	Port    int    `json:"-"` // for clients
+	Port    int    `json:"-"` // the port for clients
 	Agent   int    `json:"-"` // the port of its agent, or 0
 	PID     int    `json:"-"`
-	path    string // of its file
+	path    string // the path of its file
 	Address string `json:"address"`
 	Command string `json:"command"` // such as "serve classifier"
-	Dir     string `json:"dir"`     // with its data
+	Dir     string `json:"dir"`     // the directory with its data
 
 	// A server of "jubatus up" is listed only while its agent does not run. Its Command is its model.
 	Server  bool `json:"-"`
 	Gateway int  `json:"gateway,omitempty"` // the port of a server's gateway
 
-	// Only "jubatus serve" has these.
+	// Only "jubatus serve" sets the following fields.
 	Bind    string   `json:"bind,omitempty"`    // the address on which it listens
 	Restart []string `json:"restart,omitempty"` // the arguments that start it again, without that address
 }
@@ -47,7 +47,7 @@ func (p Process) SameNode(other Process) bool {
 	switch {
 	case p.Agent == 0 || other.Agent == 0:
 		return false
-	case p.Dir == "" || other.Dir == "": // after a start on a full disk
+	case p.Dir == "" || other.Dir == "": // a process that started on a full disk has recorded no directory
 		return p.Agent == other.Agent
 	}
 	return p.Dir == other.Dir || p.Agent == other.Agent && p.Address == other.Address
@@ -56,7 +56,7 @@ func (p Process) SameNode(other Process) bool {
 // serverPrefix begins the name of a server's file.
 const serverPrefix = "server-"
 
-// nameFormat is that of a file's name: the process id and both ports.
+// nameFormat is the format of a file's name: the process id and both ports.
 const nameFormat = "%d-%d-%d"
 
 // held keeps the file of this process open, and so locked, until the process exits.
@@ -67,7 +67,7 @@ func directory() (string, error) {
 	return filepath.Join(state, "running"), err
 }
 
-// Record records this process. It should call remove before it exits.
+// Record records this process. The process should call remove before it exits.
 func Record(p Process) (remove func(), err error) {
 	dir, err := directory()
 	if err == nil {
@@ -163,14 +163,15 @@ func (p Process) Stop(limit time.Duration) error {
 		return err
 	}
 	defer f.Close()
-	// On Linux, the handle continues to mean one process. The lock then shows that it is the right one.
+	// On Linux, the handle keeps referring to the same process, even if its id is reused. The lock then shows that it
+	// is the right one.
 	process, err := os.FindProcess(p.PID)
 	if err != nil {
 		return err
 	}
 	signal := syscall.SIGTERM
 	if p.Server {
-		signal = syscall.SIGINT // after SIGTERM, it would leave its model
+		signal = syscall.SIGINT // SIGTERM would make the server leave its cluster for good
 	}
 	for end, signaled := time.Now().Add(limit), false; ; time.Sleep(20 * time.Millisecond) {
 		switch pid, locked, err := holder(f); {
