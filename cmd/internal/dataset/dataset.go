@@ -64,7 +64,7 @@ func (f Format) Labeled() bool { return f == FastText || f == Folders }
 
 func (f Format) hasTexts() bool { return f == Lines || f.Labeled() }
 
-// Options say what is known about a file. The zero value is that nothing is.
+// Options say what is known about a file. The zero value means that nothing is known.
 type Options struct {
 	Name    string   // the file's name, whose extension can determine the format
 	Format  Format   // empty if the format is to be guessed
@@ -76,25 +76,25 @@ type Options struct {
 
 	OnNA func(column string) // see rowdata.Marks
 
-	Encoding charset.Encoding // of text files without a byte order mark
+	Encoding charset.Encoding // the encoding of text files without a byte order mark
 	Record   Record           // where JSON objects have their rows
 
 	// Complete, unless it is nil, changes each row. Only OpenAll and OpenMessages use it.
 	Complete Completer
 
-	// Learned has the columns of a model, with true for numbers and false for texts. In Vowpal Wabbit text, where a is a:1, it
-	// decides whether a feature is a number or a word. The rows affect that decision only if Learns is set, which says that
-	// the model is to learn them.
+	// Learned has the columns of a model, with true for numbers and false for texts. In Vowpal Wabbit text, where the
+	// feature a is short for a:1, it decides whether a feature is a number or a word. The rows affect that decision
+	// only if Learns is set, which says that the model is to learn them.
 	Learned map[string]bool
 	Learns  bool
 
-	// For texts.
+	// Options for the formats of texts.
 	TextName, LabelName string    // the names of the two columns; empty for "text" and "label"
 	Shuffle             bool      // whether the files of Folders are read in random order
 	Fallback            *Fallback // may be nil
 	label               string    // the label of one file of Folders
 
-	// For tables.
+	// Options for tables.
 	Header       string           // "yes" or "no" says whether the first line has the names of the columns
 	Sheet        string           // the name of a workbook's sheet; empty for the first
 	Separator    byte             // a blank stands for any number of blanks and tabs

@@ -16,7 +16,7 @@ var ErrNoRow = errors.New("the envelope has no row")
 // Span is a part of a text.
 type Span struct{ Start, End int }
 
-// Select returns where a valid JSON object has the value at a path such as payload/after, or a null on the way there.
+// Select returns the span of the value at a path such as payload/after in a valid JSON object, or of a null on the way there.
 func Select(object []byte, path string) (at Span, found bool) {
 	text := string(object)
 	at = Span{End: len(text)}
@@ -31,7 +31,7 @@ func Select(object []byte, path string) (at Span, found bool) {
 	return at, true
 }
 
-// memberOf returns where the object at an index of a text has the value of a member.
+// memberOf returns the span of a member's value in the object that begins at start in a text.
 func memberOf(text string, start int, name string) (Span, bool) {
 	s := literalScanner{rest: text[start:]}
 	s.token()
@@ -99,7 +99,7 @@ func (o *objects) convert(object, row []byte, path string) []byte {
 // maxConversions is how many schemas of envelopes a reader remembers.
 const maxConversions = 8
 
-// conversion returns that of a valid object, if it is an envelope of Kafka Connect with a schema.
+// conversion returns the conversion for a valid object, if the object is an envelope of Kafka Connect with a schema.
 func (o *objects) conversion(object []byte) *Conversion {
 	at, found := Select(object, "schema")
 	if !found {
@@ -124,10 +124,10 @@ func (o *objects) conversion(object []byte) *Conversion {
 // connectSchema is a type in an envelope of Kafka Connect.
 type connectSchema struct {
 	Field         string // its name in a struct
-	Name          string // of a logical type
+	Name          string // the name of a logical type
 	Parameters    struct{ Scale any }
 	Fields        []connectSchema
-	Items, Values *connectSchema // of an array, and of a map
+	Items, Values *connectSchema // the types of an array's items and of a map's values
 }
 
 func (s *connectSchema) conversion() *Conversion {
@@ -145,7 +145,7 @@ func (s *connectSchema) conversion() *Conversion {
 	return Container(fields, cmp.Or(s.Items, s.Values).conversion())
 }
 
-// Record says where JSON objects have their rows. With the zero value, they are the rows.
+// Record says where JSON objects have their rows. With the zero value, each object is a row itself.
 type Record struct {
 	Path     string // as for Select
 	Optional bool   // whether an object without that member is a row itself

@@ -18,7 +18,7 @@ import (
 // Listing is the files of a table.
 type Listing struct {
 	Parts   []Part
-	Size    int64 // of all parts, in bytes
+	Size    int64 // the total size of all parts, in bytes
 	skipped []omission
 	remarks []string
 	labeled bool // whether a named folder has a subfolder for each label
@@ -39,16 +39,16 @@ type Part struct {
 	before    int // the lines of the earlier parts; set when it is opened
 	pipe      bool
 
-	// For Folders.
-	folder    string // whose name can be its label; empty unless it is from a named folder
-	unlabeled bool   // whether it is beside such folders
+	// These fields are only for the format Folders.
+	folder    string // the folder whose name can be the label; empty unless the user has named a folder
+	unlabeled bool   // whether the file lies beside the folders of the labels
 	label     string
 }
 
 // partition is a folder such as year=2024, which gives the rows below it a further column.
 type partition struct {
 	column, value string
-	named         bool // whether it is in a path that the user has given, and not below one
+	named         bool // whether the partition is in a path that the user has given, rather than below it
 }
 
 // Expand returns the files that some names stand for. A name is a file, a folder or a pattern.
@@ -79,7 +79,7 @@ func Expand(names []string, o Options) (*Listing, error) {
 	return l, nil
 }
 
-// IsOnly reports whether the table is just the file with a name, so that Open can read it.
+// IsOnly reports whether the table is just the named file, so that Open can read it.
 func (l *Listing) IsOnly(name string) bool {
 	return len(l.Parts) == 1 && l.Parts[0].Path == name && len(l.Parts[0].partition) == 0
 }
@@ -144,7 +144,7 @@ func (l *Listing) addFolder(dir string, inList bool, format Format) error {
 	}
 
 	l.placeInFolders(dir, files, inList)
-	if format == Folders { // whose files have any names
+	if format == Folders { // the files of this format can have any names
 		l.Parts = append(l.Parts, files...)
 		return nil
 	}
@@ -191,7 +191,7 @@ func isPattern(name string) bool { return strings.ContainsAny(name, "*?[") }
 // reading is one way to divide a name into a folder, which is taken literally, and a pattern below it.
 type reading struct {
 	root    string
-	pattern []string // its segments
+	pattern []string // the segments of the pattern
 }
 
 // readings returns one reading for each segment of a name that looks like a pattern, the longest folder first.
@@ -235,7 +235,7 @@ func (r reading) hasFiles() bool {
 	return err != nil || len(files) > 0
 }
 
-// skipOthers records the further files of readings that were not chosen, because the user may have meant one of these.
+// skipOthers records the further files of readings that were not chosen, because the user may have meant one of those readings.
 func (l *Listing) skipOthers(others []reading, chosen []Part) {
 	known := map[string]bool{}
 	for _, part := range chosen {

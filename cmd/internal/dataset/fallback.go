@@ -12,22 +12,22 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/dataset/texts"
 )
 
-// Fallback lets a command read its input as texts after refusing it as a table. Many files of texts are valid tables,
-// too, and a table that is read as texts would lose its columns without an error. Therefore texts are never the first guess.
+// Fallback lets a command read its input as texts after refusing it as a table. Many files of texts are valid tables, too,
+// and a table that is read as texts would lose its columns without an error. Therefore texts are never the first guess.
 //
-// A Fallback serves one table. Opening that records what it resembles.
+// A Fallback serves one table. Opening the table records which format of texts it resembles.
 type Fallback struct {
 	Lines  bool     // whether a line can be a whole row, because the model has one text and nothing else
-	Labels []string // of the model
+	Labels []string // the model's labels
 
 	OnlyAdvises bool // whether messages name the format, but it is never guessed
 
 	examined  bool
 	names     []string         // as in Options
-	format    Format           // that the input resembles; empty for none
-	doubtful  bool             // like OnlyAdvises, because of the input
+	format    Format           // the format that the input resembles; empty for none
+	doubtful  bool             // like OnlyAdvises, but set for an input whose format is too uncertain to guess
 	inFolders bool             // whether the user has named only folders
-	labeled   bool             // whether these could be a folder for each label
+	labeled   bool             // whether these folders could have one label each
 	stream    *textinput.Input // the recorded input, if it cannot be opened again
 	accepted  bool
 }
@@ -102,7 +102,7 @@ func (f *Fallback) applies(o Options) bool {
 	return f != nil && !f.examined && o.Format == "" && !describesTable
 }
 
-// known returns what a table would have.
+// known returns the names and labels that a table for this model would have.
 func (f *Fallback) known(o Options) texts.Known { return texts.Known{Names: o.Names, Labels: f.Labels} }
 
 // examine finds what the sample of the first file resembles.
@@ -141,12 +141,12 @@ func (f *Fallback) examineInvalid(o Options) {
 	}
 }
 
-// firstLines returns those from which the format is guessed, without blank ones.
+// firstLines returns the lines from which the format is guessed, without blank ones.
 func firstLines(sample *textinput.Lines) (all []string) {
 	for len(all) < 100 {
 		line, err := sample.Read()
 		if err != nil {
-			break // the text is read again, with errors
+			break // the error occurs again when the text is read
 		}
 		if rowdata.IsFilled(line) {
 			all = append(all, line)
@@ -162,12 +162,12 @@ func (f *Fallback) examineListing(l *Listing) {
 	hasTables := slices.Contains(Formats(), Format(typeOf(l.Parts[0].Path)))
 	f.labeled = f.inFolders && !partitioned && !hasTables && l.hasLabelFolders()
 
-	// Only a single pipe is recorded.
+	// Only a single pipe can be recorded and read again.
 	f.doubtful = len(l.Parts) > 1 && slices.ContainsFunc(l.Parts, func(p Part) bool { return p.pipe })
 }
 
-// takesWhole reports whether a line in a table with one column is a text, even if it is malformed as a row. Those before
-// Accept are not, so that the input is then read again as Lines. Nor is a header, which shows that a title was misread.
+// takesWhole reports whether a line in a table with one column is a text, even if it is malformed as a row. It is false before
+// Accept, so that the input is then read again as Lines. It is also false for a header, which shows that a title was misread.
 func (f *Fallback) takesWhole(line string) bool {
 	return f.Format() == Lines && f.accepted && !texts.Known{Names: f.names}.IsHeader(line)
 }

@@ -26,7 +26,7 @@ func (l *Listing) placeInFolders(dir string, files []Part, inList bool) {
 	hasLabels := nested > 0 && !inList || 2*nested > len(files)
 	l.labeled = l.labeled || hasLabels
 	for i := range files {
-		below, _ := filepath.Rel(dir, files[i].Path) // the walk has joined the two
+		below, _ := filepath.Rel(dir, files[i].Path) // cannot fail, because the path was built from dir
 		top, _, isNested := strings.Cut(below, "/")
 		switch {
 		case !hasLabels:
@@ -47,7 +47,7 @@ func (p *Part) labelFolder() string {
 	return p.folder
 }
 
-// hasLabelFolders reports whether the folders of the files are labels. A single one may just be where the files are.
+// hasLabelFolders reports whether the folders of the files are labels. A single folder may just be where the files are.
 func (l *Listing) hasLabelFolders() bool {
 	first := l.Parts[0].labelFolder()
 	return l.labeled || slices.ContainsFunc(l.Parts, func(p Part) bool { return p.labelFolder() != first })
@@ -64,7 +64,7 @@ func (l *Listing) labelDocuments(o Options) error {
 			continue
 		}
 
-		path, err := filepath.Abs(folder) // "." has a name, too
+		path, err := filepath.Abs(folder) // gives "." its real name
 		if err != nil {
 			return err
 		}
@@ -82,7 +82,7 @@ func (l *Listing) labelDocuments(o Options) error {
 	return nil
 }
 
-// commonNotes reports each kind of note once, because thousands of files can have it.
+// commonNotes reports each kind of note once, because thousands of files can have the same note.
 type commonNotes []commonNote
 
 type commonNote struct {

@@ -10,7 +10,7 @@ import (
 // Forms describes the values that a model has learned. A stored model may have learned the logical types as they are written,
 // and would not recognize the converted values.
 type Forms struct {
-	RawTimes bool               // Whether all dates and times are counts, for a model that records no columns.
+	RawTimes bool               // Whether all dates and times stay as counts, for a model that records no columns.
 	Numbers  map[string]float64 // The largest value of each column of numbers.
 	Texts    map[string]string  // A frequent value of each other column.
 }

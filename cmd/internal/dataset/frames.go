@@ -63,8 +63,8 @@ func tableRows(object []byte, known []string) (rows []json.RawMessage, among str
 	return valuesOf(lists[0]), among
 }
 
-// hasKnownMember reports whether members would give a row one of some columns: as a plain value, or as
-// the start of a name such as parts[0]/price.
+// hasKnownMember reports whether members would give a row one of the known columns: as a plain value, or as the
+// start of a name such as parts[0]/price.
 func hasKnownMember(all []member, known []string) bool {
 	plain, nested := map[string]bool{}, map[string]bool{}
 	for _, name := range known {
@@ -106,9 +106,9 @@ func splitRows(columns, data []member) (rows []json.RawMessage) {
 	return rows
 }
 
-// nestedRows returns the rows of an object with an array or an object for each column, or with an
-// object for each row. The names of rows must be integers, or more than a table has columns.
-// A single row or column must be an object with an integer as its name or as those of its members.
+// nestedRows returns the rows of an object with an array or an object for each column, or with an object for each
+// row. The names of rows must be integers, or outnumber both the columns and ten. A single row or column must be
+// an object whose own name, or whose members' names, are integers.
 func nestedRows(outer []member) (rows []json.RawMessage) {
 	inner := make([][]member, len(outer))
 	for i, m := range outer {
@@ -150,7 +150,7 @@ func objectOf(all []member) json.RawMessage {
 		if i > 0 {
 			b = append(b, ',')
 		}
-		name, _ := json.Marshal(m.name) // a string
+		name, _ := json.Marshal(m.name) // cannot fail for a string
 		b = append(append(append(b, name...), ':'), m.value...)
 	}
 	return append(b, '}')

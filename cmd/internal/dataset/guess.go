@@ -19,7 +19,7 @@ var extensions = map[string]Format{
 
 var (
 	svmLine  = regexp.MustCompile(`^[-+.,\w]+([ \t]+\w+:[-+.\w]+)+[ \t]*(#.*)?$`)
-	svmLabel = regexp.MustCompile(`^[-+.\d]+$`) // a row in which all is 0
+	svmLabel = regexp.MustCompile(`^[-+.\d]+$`) // a row with only a label, whose features are all 0
 	vwLine   = regexp.MustCompile(`^(([-+.\d]+(,[-+.\d]+)*\s+){1,3}[^\s|]*\s*|[-+.\d]*|'\S*\s*)\|.* `)
 )
 
@@ -60,7 +60,7 @@ func isParquet(path string) bool {
 	}
 	f, err := os.Open(path)
 	if err != nil {
-		return filepath.Ext(path) == "" // so that the error is reported for a possible part
+		return filepath.Ext(path) == "" // an unreadable file may be a part, whose error must then be reported
 	}
 	defer f.Close()
 	start, _ := io.ReadAll(io.LimitReader(f, 4))

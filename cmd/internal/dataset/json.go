@@ -18,7 +18,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/service"
 )
 
-// object is what a row is: the same as a datum in an HTTP request.
+// object is the type of a row, which is the same as a datum in an HTTP request.
 var object = &service.Field{Name: "row", Type: &service.Type{Kind: service.Datum, Name: "an object"}}
 
 // objects reads JSON objects, one after the other or in arrays. Nested values have the names that
@@ -30,15 +30,15 @@ type objects struct {
 	lenient        bool     // malformed objects are skipped
 	bare           bool     // rows have no Fields
 	record         Record
-	conversions    map[string]*Conversion // of envelopes, by their schemas
-	declared       *Conversion            // of the latest message
+	conversions    map[string]*Conversion // the conversions of envelopes, by their schemas
+	declared       *Conversion            // the conversion of the latest message
 	unwrapped      []byte                 // the row in the object that was decoded last
 	started        bool
-	line           int               // in which the latest value began
+	line           int               // the line in which the latest value began
 	pending        []json.RawMessage // the remaining rows of a value that is a whole table
 	encoded, texts []byte
 	datum          datum.Datum
-	members        []Value // of the last row
+	members        []Value // the values of the last row
 	places         []int   // by column: the index of its latest value in a row
 	order          []int32 // the column of each member of the last rows
 }
@@ -75,7 +75,7 @@ func (o *objects) next() (Row, error) {
 // row reads the next row, which may be malformed.
 func (o *objects) row() (row Row, err error) {
 	if len(o.pending) == 0 && o.started {
-		// Most lines are a valid object, which decoding alone shows.
+		// Fast path: most lines are a valid object, which needs only to be decoded.
 		if line := o.values.peekLine(); line != nil && o.decode(line) == nil {
 			defer o.values.text.Discard(len(line)) //nolint:errcheck // it has arrived
 			o.line = o.values.line
@@ -130,7 +130,7 @@ func (o *objects) read() (err error) {
 	return nil
 }
 
-// decode sets the datum to that of an object.
+// decode decodes an object into the reader's datum.
 func (o *objects) decode(text []byte) (err error) {
 	if text[0] != '{' {
 		return errNoObject
@@ -145,7 +145,7 @@ func (o *objects) decode(text []byte) (err error) {
 	return o.datum.Decode(&r)
 }
 
-// valuesOf returns the values of the datum, which is that of an object. Bytes are left out.
+// valuesOf returns the values of the datum that was decoded from object. Bytes are left out.
 func (o *objects) valuesOf(object []byte) ([]Value, error) {
 	row, texts := o.members[:0], o.texts[:0]
 	for _, s := range o.datum.Strings {

@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 )
 
-// lakes are the table formats whose folders also have replaced or deleted rows. Each has patterns that all match in
-// such a folder.
+// lakes are the data lake formats, whose folders also hold replaced or deleted rows. A folder is in such a format
+// if all its patterns match.
 var lakes = []struct {
 	name     string
 	patterns []string
@@ -39,7 +39,7 @@ func checkLake(dir string) error {
 	return nil
 }
 
-// checkLakeAbove returns an error if a folder is the data or a partition of such a table.
+// checkLakeAbove returns an error if a folder is the data or a partition of a table in one of the lakes.
 func checkLakeAbove(dir string) error {
 	path, err := filepath.Abs(dir)
 	for err == nil && isInTable(filepath.Base(path)) {
@@ -49,7 +49,7 @@ func checkLakeAbove(dir string) error {
 	return err
 }
 
-// isInTable reports whether tables have folders with a name.
+// isInTable reports whether a folder with this name can be a part of a table in one of the lakes.
 func isInTable(name string) bool {
 	partition, _ := filepath.Match("?*=*", name) // the pattern is valid
 	return partition || name == "data"

@@ -14,8 +14,8 @@ import (
 // This file converts the logical types of Kafka Connect and Debezium. They get the same forms as those of Avro:
 // a decimal is a number, a date or timestamp is a text in RFC 3339, and a time of day is a number of seconds.
 
-// jsonConverter returns the JSON that replaces a value. One that does not fit its type stays as it is,
-// such as a decimal that its connector has already written as a number. scale is a parameter of the type.
+// jsonConverter returns the JSON that replaces a value. A value that does not fit its type stays as it is, such as
+// a decimal that its connector has already written as a number. scale is a parameter of the type.
 type jsonConverter func(value, scale string) string
 
 // logicalType is a type whose values need a conversion.
@@ -56,7 +56,7 @@ const maxConnectDecimal = 1000
 // fixedDecimal converts the Base64 of a big-endian integer in two's complement.
 func fixedDecimal(value, scale string) string {
 	encoded := []byte(value)
-	if at, found := Select(encoded, "$base64"); found { // as bytes of Avro are written
+	if at, found := Select(encoded, "$base64"); found { // Avro's bytes are written in this form
 		encoded = encoded[at.Start:at.End]
 	}
 	var raw []byte
@@ -119,14 +119,14 @@ func unixDay(days int64) time.Time { return time.Unix(days*rowdata.SecondsPerDay
 
 // Conversion says which parts of a JSON value have logical types. It is nil if none has.
 type Conversion struct {
-	fields   map[string]*Conversion // of a struct
-	elements *Conversion            // of an array, or the values of a map
+	fields   map[string]*Conversion // the conversions of a struct's fields
+	elements *Conversion            // the conversion of an array's elements, or of a map's values
 
 	logicalType // zero for a container
 	scale       string
 }
 
-// LogicalType returns the conversion of the type with a name, or nil. Only decimals have a scale.
+// LogicalType returns the conversion of the named type, or nil. Only decimals have a scale.
 func LogicalType(name, scale string) *Conversion {
 	if t, known := logicalTypes[name]; known {
 		return &Conversion{logicalType: t, scale: scale}

@@ -15,8 +15,8 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/dataset/rowdata"
 )
 
-// chain reads several files one after the other, and matches their columns by name. The lines of its
-// rows count on through all files.
+// chain reads several files one after the other, and matches their columns by name. Line numbers continue from one
+// file to the next.
 type chain struct {
 	*Reader
 	ctx       context.Context
@@ -132,7 +132,7 @@ func (p *Part) hasValidNames() bool {
 // such files. The columns of such a file are matched with the model's by position.
 func (c *chain) dropUnlearnedPartitions(part *Part) {
 	known := c.options.Names
-	byPosition := slices.Contains(known, "column1") || slices.Contains(known, "column2") // one of them may be the label
+	byPosition := slices.Contains(known, "column1") || slices.Contains(known, "column2") // either column may be the label, which the model does not list
 
 	var kept []partition
 	for _, p := range part.partition {

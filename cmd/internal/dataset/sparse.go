@@ -55,8 +55,8 @@ type sparseRow struct {
 
 	learned  map[string]bool   // as in Options
 	learns   bool              // whether a feature that has had a value is a number from then on
-	valued   map[string]bool   // these features
-	prefixes map[string]string // of the features of each namespace with words, by its column
+	valued   map[string]bool   // the features that have had a value
+	prefixes map[string]string // the prefix of the features in each namespace with words, by the namespace's column
 }
 
 func newSparseRow(d *Reader, o Options) *sparseRow {
@@ -216,7 +216,7 @@ func (r *sparseRow) namespace(part string) (err error) {
 	return err
 }
 
-// addBare adds a feature without a value: as a word of its namespace's text, or as 1 if it is a number elsewhere.
+// addBare adds a feature without a value: as a word of its namespace's text, or as 1 if the feature is a number in other rows.
 func (r *sparseRow) addBare(text, prefix, feature string) error {
 	if r.valued[prefix+feature] || r.learned[prefix+feature] {
 		return r.add(prefix+feature, 1)
@@ -230,7 +230,7 @@ func (r *sparseRow) addBare(text, prefix, feature string) error {
 // maxRepeats is the largest value of a feature that stands for a repeated word.
 const maxRepeats = 100
 
-// addValued adds a feature with a value. For a model that has learned words instead, that is how often the word occurs.
+// addValued adds a feature with a value. For a model that has learned words instead, the value is how often the word occurs.
 func (r *sparseRow) addValued(text, prefix, feature string, x float64) (err error) {
 	name := prefix + feature
 	number, known := r.learned[text]

@@ -112,13 +112,13 @@ func (s *splitter) skipLine() error {
 		case err != nil:
 			return err
 		}
-		c, _ := s.text.ReadByte() // which has arrived
+		c, _ := s.text.ReadByte() // cannot fail, because the byte is buffered
 		s.value = append(s.value, c)
 	}
 	return rowdata.ErrLong
 }
 
-// withoutNaN replaces a word for a number that is not finite at the end of a text.
+// withoutNaN replaces NaN or Infinity at the end of a text by null.
 func withoutNaN(text []byte) []byte {
 	for _, word := range []string{"NaN", "-Infinity", "Infinity"} {
 		if rest, ok := bytes.CutSuffix(text, []byte(word)); ok {

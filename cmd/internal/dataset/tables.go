@@ -110,7 +110,7 @@ func (o Options) needs(name string, column int) bool {
 	if slices.Contains(o.Ignore, name) || slices.Contains(o.Ignore, strconv.Itoa(column+1)) {
 		return false
 	}
-	hasAllColumns := !o.Learns && len(o.Learned) > 0 // the model will not get further ones
+	hasAllColumns := !o.Learns && len(o.Learned) > 0 // the model will not get further columns
 	return !hasAllColumns || slices.ContainsFunc(o.Names, func(known string) bool { return strings.EqualFold(known, name) })
 }
 

@@ -18,18 +18,18 @@ var writersFolders = []string{"_temporary", "_spark_metadata", "_delta_log"}
 
 const hiddenNames = "names that begin with . or _"
 
-// isHidden reports whether Spark leaves out a name. That of a partition can begin with an underscore.
+// isHidden reports whether Spark ignores a file or folder with this name. The name of a partition may begin with an underscore.
 func isHidden(name string) bool {
 	return name[0] == '.' || name[0] == '_' && !strings.Contains(name, "=")
 }
 
-// walker finds the files below a folder. Its names are relative to that.
+// walker finds the files below a folder. Names are relative to that folder.
 type walker struct {
-	listing *Listing // gets what is skipped
+	listing *Listing // receives the paths that are skipped
 	root    string
 	pattern []string        // the segments that names must match; empty for all names
-	seen    map[string]bool // the real paths of the folders so far and of their entries, but not of linked files, which equal parts can share
-	links   []string        // that have not been followed yet
+	seen    map[string]bool // the real paths of visited folders and their entries; not of linked files, which equal parts may share
+	links   []string        // the symbolic links that have not been followed yet
 	files   []Part
 }
 
@@ -46,7 +46,7 @@ func (l *Listing) walk(root string, pattern []string) ([]Part, error) {
 
 	w := walker{listing: l, root: root, pattern: pattern, seen: map[string]bool{}}
 	for above := filepath.Dir(resolved); !w.seen[above]; above = filepath.Dir(above) {
-		w.seen[above] = true // a link to it would add the table's neighbors
+		w.seen[above] = true // a link to a parent would add the table's neighbors
 	}
 	err = w.enter(".", resolved)
 	for i := 0; err == nil && i < len(w.links); i++ {
@@ -71,7 +71,7 @@ func (w *walker) follow(name string) error {
 	switch {
 	case err == nil:
 		return w.visitTarget(name, resolved)
-	case slices.Contains(Formats(), Format(typeOf(path))): // a part is missing
+	case slices.Contains(Formats(), Format(typeOf(path))): // a broken link to a data file means that a part is missing
 		return &fs.PathError{Op: "open", Path: path, Err: err}
 	}
 	w.listing.skip("broken links", path)

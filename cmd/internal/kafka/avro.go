@@ -55,7 +55,8 @@ func hasValidTexts(value any) bool {
 	return true
 }
 
-// plainValue replaces the decoded values for which encoding/json has no suitable form. A number that is not finite is missing.
+// plainValue replaces the decoded values for which encoding/json has no suitable form. A number that is not finite
+// becomes a missing value.
 func plainValue(value any) any {
 	switch v := value.(type) {
 	case map[string]any:

@@ -11,10 +11,10 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/dataset"
 )
 
-// parseAvro returns the last of some schemas, which may refer to the types of those before it.
+// parseAvro parses schemas and returns the last one, which may refer to the types of those before it.
 //
-// Registries accept schemas that the specification forbids, such as a string with the default null.
-// So this function ignores everything that decoding does not need.
+// Registries accept schemas that the specification forbids, such as a string with the default null. So this
+// function ignores everything that decoding does not need.
 func parseAvro(texts []string) (schema, error) {
 	var cache avro.SchemaCache
 	var s schema
@@ -82,7 +82,7 @@ func hasValidLogicalType(node map[string]any) bool {
 // namedTypes has the conversions of the records that have been defined, by their full names.
 type namedTypes map[string]*dataset.Conversion
 
-// conversion returns that of the types of Kafka Connect in an Avro type, which is within a namespace.
+// conversion returns the conversion of the Kafka Connect types within an Avro type. namespace is the enclosing namespace.
 func (n namedTypes) conversion(node any, namespace string) *dataset.Conversion {
 	switch node := node.(type) {
 	case string:

@@ -13,7 +13,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/wire/positions"
 )
 
-// This file gives the queue of a session to its job.
+// This file passes the queued records of a session to its job.
 
 // process sends the queue to the model, and commits it.
 func (s *session) process(ctx context.Context) (err error) {
@@ -42,12 +42,13 @@ func (s *session) exact() bool { return s.storing() || !s.plan.Repeats }
 // chunk is the first items of the queue, which go to the job in one call.
 type chunk struct {
 	items    []*item
-	added    []*item // The items that the job has taken.
+	added    []*item // The items that the job has accepted.
 	examples []*item // The added items for which the job sends an example.
-	streak   streak  // The streak after the last item.
+	streak   streak  // The streak of rejections after the last item.
 }
 
-// gather gives the job the rows of the first items. It stops before a streak that is too long, and fails if it has no item then.
+// gather adds the rows of the first queued items to the job. It stops before a streak of rejections that is too
+// long, and fails if no item precedes that streak.
 func (s *session) gather() (c chunk, err error) {
 	s.job.Reset()
 	limit := s.limit
@@ -157,7 +158,7 @@ func (s *session) send(c chunk) (answers [][]byte, err error) {
 	return answers, nil
 }
 
-// count counts an item that is done. A pending one has been learned.
+// count adds a finished item to the counters. An item that is still pending at this point has been learned.
 func (s *session) count(x *item) {
 	if x.state != pending && x.state != used {
 		return
@@ -168,8 +169,8 @@ func (s *session) count(x *item) {
 	}
 }
 
-// failed decides what follows from the error of a call with some rows. Either its only row is rejected, or the rows that the
-// model lacks are sent again. It returns nil if the session can continue at once.
+// failed handles the error of a call with the given rows. Either the call's only row is rejected, or the rows that
+// the model lacks are sent again. It returns nil if the session can continue at once.
 func (s *session) failed(cause error, rows []*item) error {
 	failure := estimator.FailureOf(cause)
 	refused := failure == estimator.Refused
@@ -185,7 +186,7 @@ func (s *session) failed(cause error, rows []*item) error {
 		return nil
 	}
 
-	// Calls with single rows find the one that is refused, and limit what a further failure repeats.
+	// Sending one row per call finds the refused row, and limits what is resent after a further failure.
 	s.positionsUnknown = s.storing()
 	repeatsOnRetry := failure == estimator.Uncertain && !s.exact()
 	if refused || repeatsOnRetry {
@@ -218,5 +219,6 @@ func (s *session) mayCountTwice(failure estimator.Failure) bool {
 	return s.model.Shared && failure == estimator.Uncertain
 }
 
-// retryAtOnce reports whether a call that the model's positions have overtaken needs no pause: they were read long ago.
+// retryAtOnce reports whether a call that was refused for outdated positions can be retried without a pause, which
+// is so if the positions were not read just now.
 func (s *session) retryAtOnce() bool { return time.Since(s.modelReadAt) > shortPoll }

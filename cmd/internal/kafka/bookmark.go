@@ -13,7 +13,7 @@ func bookmarkOf(r *kgo.Record, group string) positions.Bookmark {
 	return positions.Bookmark{Offset: r.Offset, Time: r.Timestamp.UnixMilli(), Checksum: recordChecksum(r), Group: groupChecksum(group)}
 }
 
-// isBookmarked reports whether a record has the timestamp and the content of a bookmark, at any offset.
+// isBookmarked reports whether a record has the timestamp and the content of a bookmark, whatever its offset.
 func isBookmarked(r *kgo.Record, b positions.Bookmark) bool {
 	return r.Timestamp.UnixMilli() == b.Time && recordChecksum(r) == b.Checksum
 }

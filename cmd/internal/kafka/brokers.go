@@ -32,7 +32,7 @@ const requestTimeout = 15 * time.Second
 type brokers struct {
 	*kgo.Client
 	topic *Topic
-	// identities has those that the topic has had in this cluster, in the sessions of this process.
+	// identities is the set of ids that the topic has had in this cluster since the process started.
 	identities map[string]bool
 }
 
@@ -76,7 +76,6 @@ func hint(err error) string {
 	return ""
 }
 
-// topicMetadata is the metadata of a topic.
 type topicMetadata struct {
 	name       string
 	id         [16]byte // zero before Kafka 2.8
@@ -126,7 +125,7 @@ func (b brokers) describe(ctx context.Context, name string) (topicMetadata, erro
 	return meta, nil
 }
 
-// offsets has an offset for each of some partitions.
+// offsets maps partitions to offsets.
 type offsets map[int32]int64
 
 func (all offsets) sum() (sum int64) {
@@ -185,7 +184,8 @@ func (b brokers) listOffsets(ctx context.Context, name string, partitions []int3
 	return all, err
 }
 
-// offsetsForTime is like listOffsets for the first records from a time on, in milliseconds. A partition without any has its end.
+// offsetsForTime is like listOffsets for the first records from a time on, in milliseconds. A partition without
+// such a record gets its end offset.
 func (b brokers) offsetsForTime(ctx context.Context, name string, partitions []int32, since int64) (offsets, error) {
 	// The end is read first, so that it is not after a record that arrives meanwhile.
 	end, err := b.listOffsets(ctx, name, partitions, lastStable)

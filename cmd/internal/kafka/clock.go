@@ -7,8 +7,8 @@ import (
 	"github.com/jubatus/jubatus-go/internal/clock"
 )
 
-// This file lets a join continue after the consumer's clock has been set. A join compares the times of records with those
-// at which it has fetched them, so it cannot use the monotonic clock.
+// This file lets a join continue after the consumer's clock has been set. A join compares the times of records
+// with the times at which it has fetched them, so it cannot use the monotonic clock.
 
 // clockWatch detects steps of the wall clock. It has the readings of both clocks at one moment.
 type clockWatch struct{ wall, monotonic time.Time }
@@ -24,7 +24,7 @@ func (w clockWatch) step() time.Duration {
 	return now.Sub(w.wall) - now.Sub(w.monotonic)
 }
 
-// followClock discards the times that a join has taken from the clock, if that has been set since.
+// followClock discards the times that a join has taken from the wall clock, if the clock has been set meanwhile.
 func (s *source) followClock() {
 	step := s.clock.step()
 	if step.Abs() <= clock.Tolerance {

@@ -11,8 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// The metadata of a commit begin with one of these marks. A claim follows the first two, and then the value of --since, if it is
-// set. Brokers keep commits for a long time, and the oldest ones have no claim.
+// The metadata of a commit begin with one of these marks. markActive and markReleased are followed by a claim,
+// which old commits may lack. The value of --since comes last, if it is set.
 const (
 	markActive   = "jubatus active"   // A consumer may have processed a batch after the offset.
 	markReleased = "jubatus released" // The consumer has stopped exactly at the offset.
@@ -56,11 +56,11 @@ type commit struct {
 // active reports whether a consumer may have processed records after the offset.
 func (c commit) active() bool { return strings.HasPrefix(c.metadata, markActive) }
 
-// byConsumer reports whether one of these consumers has committed the offset. Otherwise a user has chosen it, with --since
-// or with Kafka's tools.
+// byConsumer reports whether a Jubatus consumer has committed the offset. Otherwise a user has chosen it, with
+// --since or with Kafka's tools.
 func (c commit) byConsumer() bool { return c.active() || strings.HasPrefix(c.metadata, markReleased) }
 
-// processed reports whether a consumer has processed records before the offset. --since commits without that.
+// processed reports whether a consumer has processed records before the offset. --since commits an offset without processing any.
 func (c commit) processed() bool {
 	own, _ := c.claim()
 	return c.offset > own.origin && !strings.HasPrefix(c.metadata, markMoved)

@@ -35,8 +35,8 @@ type Job interface {
 	// Add adds a row to the next call, or returns why it cannot be used. object is its JSON. It reports whether the call
 	// gets an example for the row.
 	Add(row dataset.Row, object []byte) (example bool, err error)
-	// Call sends the rows that were added, which may be none, with a request unless that is nil. It returns an answer for
-	// each, or none.
+	// Call sends the added rows, which may be none. If r is not nil, the model also stores its positions. Call returns
+	// an answer for each row, or no answers at all.
 	Call(ctx context.Context, r *positions.Request) (answers [][]byte, err error)
 	// Warnings returns what was unusual about the rows since Begin.
 	Warnings() []string
@@ -91,7 +91,7 @@ func (t *Topic) Consume(ctx context.Context, job Job, line StatusLine) error {
 	}
 }
 
-// consumer is what lasts from the start of a process to its end.
+// consumer is the state that lasts for the whole process, across sessions.
 type consumer struct {
 	brokers
 	job    Job
@@ -103,7 +103,7 @@ type consumer struct {
 	moved  bool            // whether --since has been applied
 }
 
-// runSession consumes one topic for one model. It returns errRestart when either has become another one.
+// runSession consumes one topic for one model. It returns errRestart when the topic or the model has been replaced.
 func (c *consumer) runSession(ctx context.Context) error {
 	var s *session
 	err := c.persist(ctx, true, func() (err error) {
@@ -119,8 +119,8 @@ func (c *consumer) runSession(ctx context.Context) error {
 	return errors.Join(unlessStopped(ctx, err), s.close())
 }
 
-// persist calls do until it returns no pause. It connects to the model after that has caused one, or with connect at first:
-// a server that hangs would later execute each further attempt.
+// persist retries do while it returns a pause. If the model caused the pause, or at first if connect is set, it
+// checks that the model answers before calling do: a server that hangs would later execute every retry.
 func (c *consumer) persist(ctx context.Context, connect bool, do func() error) error {
 	for {
 		var err error
@@ -153,7 +153,7 @@ func (c *consumer) connect(ctx context.Context) error {
 	return modelFailure(err)
 }
 
-// modelFailure makes a pause of a model's error that may pass. The error may be nil.
+// modelFailure wraps a transient error of the model in a pause. The error may be nil.
 func modelFailure(err error) error {
 	if err == nil {
 		return nil

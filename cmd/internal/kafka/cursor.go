@@ -53,8 +53,8 @@ type cursor struct {
 
 	epochs     epochHistory
 	last       *positions.Bookmark // A record before next that is fetched and compared first, or nil.
-	replaced   bool                // Whether the broker has another record in its place.
-	unverified bool                // Whether the partition must be fetched even if next is at the limit.
+	replaced   bool                // Whether the broker has a different record at the offset of last.
+	unverified bool                // Whether the partition must still be fetched to detect a truncation, even if next is at the limit.
 
 	clock  join.Clock
 	head   join.Event // The place of the first record in time, if placed is set.
@@ -94,7 +94,7 @@ func (p *cursor) take() record {
 	return first
 }
 
-// place finds the place of the first record in time.
+// place sets head, the first record's place in time.
 func (p *cursor) place() {
 	first := p.records[0]
 	times := append(make([]int64, 0, join.Lookahead), first.at)
@@ -116,17 +116,17 @@ func (p *cursor) behind() bool { return !p.located() || p.next < p.lastStable }
 // ended reports whether all records before the limit have been decoded.
 func (p *cursor) ended() bool { return p.next >= p.limit && !p.unverified }
 
-// overdue reports whether the broker should have records for the next fetch, so that it waits only to get them from tiered storage.
+// overdue reports whether the broker should already have records for the next fetch, so that any wait is for tiered storage.
 func (p *cursor) overdue() bool {
 	knownBehind := p.located() && p.behind()
 	storageFailed := errors.Is(p.err, kerr.UnknownServerError)
 	return p.starved || knownBehind || storageFailed
 }
 
-// offline reports whether the other partitions no longer wait for this one.
+// offline reports whether fetches have failed for so long that the other partitions no longer wait for this one.
 func (p *cursor) offline() bool { return p.err != nil && time.Since(p.failing) > orderPatience }
 
-// fail records the result of a fetch that began at a time. The error may be nil.
+// fail records the error of a fetch, or nil after a success. began is when the fetch began.
 func (p *cursor) fail(err error, began time.Time) {
 	if p.err == nil {
 		p.failing = began
@@ -201,8 +201,8 @@ func (p *cursor) decode(topic string, decompressor kgo.Decompressor, budget int)
 	return nil
 }
 
-// fit returns the first records of a batch that are within a budget, at least one, and their size. Unless these are all,
-// they are copies, which do not keep the batch in memory.
+// fit returns the first records of a batch that are within a budget, at least one, and their size. If it leaves
+// some out, it returns copies, so that the batch can be freed.
 func fit(batch []*kgo.Record, budget int) (kept []*kgo.Record, used int) {
 	n := 0
 	for ; n < len(batch) && (n == 0 || used+size(batch[n]) <= budget); n++ {

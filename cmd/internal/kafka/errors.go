@@ -13,8 +13,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// There is one rule for the errors of brokers. A record that they refuse is rejected, an error that may pass pauses the
-// consumer, and any other one ends it.
+// There is one rule for the errors of brokers. A record that they refuse is rejected, a transient error pauses the
+// consumer, and any other error ends it.
 
 // pause is an error after which the consumer waits, and tries again.
 type pause struct {
@@ -22,7 +22,7 @@ type pause struct {
 	model bool // whether the model has caused it, not the brokers
 }
 
-// errRestart ends a session whose topic or model has become another one.
+// errRestart ends a session whose topic or model has been replaced.
 var errRestart = errors.New("starting again")
 
 var errIncomplete = errors.New("the broker's response is incomplete")
@@ -54,7 +54,7 @@ func mayPass(err error) bool {
 		isAny(err, io.EOF, io.ErrUnexpectedEOF, context.Canceled, kgo.ErrRecordRetries, kgo.ErrRecordTimeout, kerr.BrokerNotAvailable, errIncomplete)
 }
 
-// brokerFailure makes a pause of an error that may pass. The error may be nil.
+// brokerFailure wraps a transient error of the brokers in a pause. The error may be nil.
 func brokerFailure(err error) error {
 	if err != nil && mayPass(err) {
 		return pause{error: err}

@@ -60,7 +60,7 @@ func (f fetched) throttle() time.Duration {
 // empty reports whether the response has no batch.
 func (f fetched) empty() bool {
 	return !slices.ContainsFunc(f.cursors, func(p *cursor) bool {
-		response, _ := f.of(p.number) // one with an error has none
+		response, _ := f.of(p.number) // a partition with an error has no response
 		return response != nil && len(response.RecordBatches) > 0
 	})
 }
@@ -68,12 +68,12 @@ func (f fetched) empty() bool {
 // demand is what the partitions of one broker need.
 type demand struct {
 	short   []*cursor // The partitions that need records.
-	behind  bool      // Whether the broker has records for one of these.
+	behind  bool      // Whether the broker has records for one of the short partitions.
 	holding bool      // Whether a partition still has records, so that it may soon need a fetch.
 }
 
-// launch starts a request for each idle broker with partitions that are short of records. Only with awaited may a
-// broker hold the request, because that also delays the fetches of other readers on the connection.
+// launch starts a request for each idle broker with partitions that are short of records. A broker may only hold the
+// request as a long poll if awaited is set, because that also delays the fetches of other readers on the connection.
 func (r *reader) launch(awaited bool) {
 	now := time.Now()
 	demands := map[int32]demand{}
@@ -110,7 +110,7 @@ func (r *reader) launch(awaited bool) {
 	}
 }
 
-// backlogFetches returns the number of healthy brokers that are sending older records.
+// backlogFetches returns the number of healthy brokers from which a backlog is being fetched.
 func (r *reader) backlogFetches() int {
 	leaders := map[int32]bool{}
 	for _, p := range r.cursors {
@@ -123,7 +123,7 @@ func (r *reader) backlogFetches() int {
 
 // fetch starts a request that a broker may hold for some time until it has records.
 func (r *reader) fetch(broker int32, cursors []*cursor, wait time.Duration) {
-	// A broker fills its response from the first partition on, and only that one can get an oversized batch.
+	// A broker fills its response from the first partition on, and only the first one can get an oversized batch.
 	slices.SortStableFunc(cursors, func(a, b *cursor) int { return cmp.Compare(a.servedAt, b.servedAt) })
 
 	// A partition asks for room for a typical batch, because a broker sends a useless part of one that does not fit.
@@ -146,8 +146,8 @@ func (r *reader) fetch(broker int32, cursors []*cursor, wait time.Duration) {
 	request := kmsg.NewPtrFetchRequest()
 	request.MinBytes, request.MaxBytes = 1, maxFetch
 	if wait == 0 {
-		// A request for no bytes is not held either. Without time, Kafka 3.7 would interrupt a read from tiered storage,
-		// after which it can fail all further reads of that segment.
+		// A request with MinBytes 0 is not held either, and can have a long waiting time. With a short one, Kafka 3.7
+		// would interrupt a read from tiered storage, after which it can fail all further reads of that segment.
 		request.MinBytes, wait = 0, storageWait
 	}
 	request.MaxWaitMillis = int32(wait.Milliseconds())

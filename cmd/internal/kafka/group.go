@@ -16,15 +16,15 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Times of the group's protocol.
+// Timeouts of the consumer group protocol.
 const (
 	sessionTimeout   = 10 * time.Second // until others take the partitions of a consumer that was killed
-	rebalanceTimeout = 5 * time.Minute  // which a batch must not take
+	rebalanceTimeout = 5 * time.Minute  // processing a batch must take less than this
 )
 
-// groupFor returns the group of the consumers with an owner. Unless --group is set, its name ends with the owner, so that
-// two models of one name do not share the records. The name without the owner stays in use where only that is permitted,
-// or where it has offsets, because a new group would learn the topic again.
+// groupFor returns the name of the consumer group for an owner; see claim. Unless --group is set, the name ends
+// with the owner, so that two models of one name do not share the records. The name without the owner is used
+// instead if only that group is permitted, or if it has offsets, because a new group would learn the topic again.
 func (b brokers) groupFor(ctx context.Context, meta topicMetadata, owner string) (string, error) {
 	t := b.topic
 	if t.group != "" || owner == noOwner {
@@ -68,7 +68,7 @@ type member struct {
 	group, owner string
 }
 
-// joinGroup starts to join a group. leave must follow.
+// joinGroup starts to join a group. The caller must call leave.
 func (t *Topic) joinGroup(ctx context.Context, group, owner string, to assignee) (m *member, err error) {
 	pass := func(f func([]int32)) func(context.Context, *kgo.Client, map[string][]int32) {
 		return func(_ context.Context, _ *kgo.Client, all map[string][]int32) { f(all[t.Name]) }
@@ -85,10 +85,10 @@ func (t *Topic) joinGroup(ctx context.Context, group, owner string, to assignee)
 	return m, err
 }
 
-// clientPrefix is followed by the owner in the client ids of the members that read the topic.
+// clientPrefix returns the start of the client id of each member that reads the topic. The owner follows it.
 func (t *Topic) clientPrefix() string { return "jubatus:" + t.Name + ":" }
 
-// failure returns an error of the group's protocol that will not pass, and logs the others.
+// failure returns a permanent error of the group's protocol, if there is one, and logs the transient ones.
 func (m *member) failure(log *slog.Logger) error {
 	//lint:ignore SA1012 franz-go does not wait if the context is nil
 	for _, e := range m.PollFetches(nil).Errors() {
@@ -118,7 +118,6 @@ func (m *member) hasRival(ctx context.Context) (bool, error) {
 	}), nil
 }
 
-// commit commits offsets by partition.
 func (m *member) commit(ctx context.Context, commits map[int32]commit) (err error) {
 	wanted := map[int32]kgo.EpochOffset{}
 	for number, c := range commits {
@@ -127,7 +126,7 @@ func (m *member) commit(ctx context.Context, commits map[int32]commit) (err erro
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	ctx = kgo.PreCommitFnContext(ctx, func(r *kmsg.OffsetCommitRequest) error {
-		for _, topic := range r.Topics { // the client leaves out one that has been deleted
+		for _, topic := range r.Topics { // the client leaves out a topic that has been deleted
 			for i, p := range topic.Partitions {
 				topic.Partitions[i].Metadata = new(commits[p.Partition].metadata)
 			}
@@ -147,7 +146,7 @@ func (m *member) commit(ctx context.Context, commits map[int32]commit) (err erro
 	return nil
 }
 
-// leave leaves the group. It waits for the assignee.
+// leave leaves the group. It waits until the assignee's callbacks have returned.
 func (m *member) leave(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, sessionTimeout)
 	defer cancel()

@@ -28,7 +28,7 @@ type itemState uint8
 const (
 	pending itemState = iota
 	used              // The record has been learned or answered.
-	skipped           // The record is passed over silently, like a blank line in a file.
+	skipped           // The record is skipped silently, like a blank line in a file.
 	rejected
 )
 

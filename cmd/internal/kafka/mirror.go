@@ -24,8 +24,8 @@ func mayBeCopy(source, own string) bool {
 	return a == b || strings.HasSuffix(a, "."+b) || strings.HasSuffix(b, "."+a)
 }
 
-// furthestCopy returns the source in another copy of a partition from which the model has learned a later record than from this
-// one, or "".
+// furthestCopy returns the copy of a partition, in another cluster, from which the model has learned a later
+// record than from the partition own. It returns "" if there is none.
 func furthestCopy(stored positions.Map, own string) (furthest string) {
 	position, known := stored[own]
 	latest, _ := stored.Bookmark(own)
@@ -43,8 +43,9 @@ func furthestCopy(stored positions.Map, own string) (furthest string) {
 	return furthest
 }
 
-// translate returns a model's positions together with those that it has reached in other copies of some partitions. A topic
-// that only shares its name with one that the model has learned lacks the bookmarked records, and gets no positions.
+// translate returns a model's positions together with those that it has reached in other clusters' copies of the
+// given partitions. A topic that only shares its name with one that the model has learned lacks the bookmarked
+// records, and gets no positions.
 func (b brokers) translate(ctx context.Context, meta topicMetadata, numbers []int32, stored positions.Map) (positions.Map, error) {
 	all := maps.Clone(stored)
 	for _, number := range numbers {

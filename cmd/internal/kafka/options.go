@@ -1,7 +1,7 @@
-// Package kafka reads the rows of a table from a Kafka topic. Topic.Consume does that without end, as a member of a
-// consumer group, and commits an offset only after its record has been processed. Topic.Open reads up to the present
-// end, and commits nothing. Both get their records from a source: a reader that merges partitions by time, and
-// optionally the outcomes that label them.
+// Package kafka reads the rows of a table from a Kafka topic. Topic.Consume does that indefinitely, as a member of
+// a consumer group, and commits an offset only after its record has been processed. Topic.Open reads up to the
+// present end, and commits nothing. Both get their records from a source: a reader that merges partitions by time,
+// and optionally the outcomes that label them.
 package kafka
 
 import (

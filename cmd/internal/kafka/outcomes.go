@@ -22,13 +22,13 @@ type outcomes struct {
 	log      *slog.Logger
 	counters *counters
 
-	seen     map[int32]logPlace // The last record that was read in each partition, so that one that is read again does not count twice.
+	seen     map[int32]logPlace // The last record that was read in each partition, so that rereading does not count a record twice.
 	unusable unusableRun
 	warnings rate.Sometimes
 	report   outcomeReport
 }
 
-// newOutcomes returns nil if the topic has none. Otherwise close must follow.
+// newOutcomes returns nil if the topic is not joined with outcomes. Otherwise the caller must call close.
 func newOutcomes(ctx context.Context, b brokers, input dataset.Options, log *slog.Logger, counts *counters) (*outcomes, error) {
 	if b.topic.join.Outcomes == "" {
 		return nil, nil
@@ -139,7 +139,8 @@ func (o *outcomes) seek(ctx context.Context, e join.Event) error {
 	}
 
 	for number, offset := range from {
-		// A few older records do not prove that retention has spared the horizon. From offset 0, the reader finds any cut.
+		// A few older records do not prove that retention has spared the horizon. Reading from offset 0 lets the reader
+		// detect deleted records.
 		if offset-first[number] < join.Quorum {
 			offset = 0
 		}

@@ -19,7 +19,7 @@ type outcomeReport struct {
 	published join.Counts // What has been added to the metrics, which never decrease.
 	mismatch  bool        // Whether the warning has been logged that no event has an outcome.
 
-	// Warnings go by the counts of the present doubtPeriod, so that a long healthy past hides nothing.
+	// Warnings are based on the counts of the current doubtPeriod, so that a long healthy past hides nothing.
 	began  time.Time
 	before join.Counts
 	warned map[join.Kind]bool
@@ -27,7 +27,7 @@ type outcomeReport struct {
 
 // publish updates the metrics and logs warnings, if that is due. next is the time of the next event.
 func (o *outcomes) publish(next int64) {
-	// Settling visits all outcomes. This pause for each keeps it below a percent of a processor.
+	// Settling visits all outcomes. Pausing this long per outcome keeps its cost below 1 % of a processor.
 	const pausePerOutcome = 10 * time.Microsecond
 
 	r := &o.report
@@ -90,7 +90,7 @@ func (o *outcomes) close() {
 		return
 	}
 
-	// An outcome that looks late may still belong to an event that has not had its turn, so it gives no reason for doubt.
+	// An outcome that looks late may still belong to an event that has not been processed yet, so it gives no reason for doubt.
 	counts := o.Counts()
 	certain := counts
 	certain[join.Late] = o.Settled()[join.Late]
@@ -101,11 +101,11 @@ func (o *outcomes) close() {
 // unusableRun detects that the outcomes cannot be read, which stops a consumer like a streak of rejected events.
 type unusableRun struct {
 	limit     int   // The value of Options.MaxRejected.
-	since     int64 // Earlier outcomes do not count, because no event in order needs them.
+	since     int64 // Outcomes before this time do not count, because no event that arrives in order needs them.
 	anyUsable bool
 
 	length int   // How many outcomes in a row were unusable. Once that is the limit, the run no longer changes.
-	last   *item // The last of these.
+	last   *item // The last of the unusable outcomes.
 }
 
 func (u *unusableRun) add(x *item) {
@@ -120,7 +120,7 @@ func (u *unusableRun) add(x *item) {
 	}
 }
 
-// check returns an error if the outcomes are unusable for a window that closes at a time.
+// check returns an error if the outcomes are unusable for a window that ends at the time closes.
 func (u *unusableRun) check(closes int64) error {
 	noneUsable := !u.anyUsable && u.length >= join.Quorum
 	limitReached := u.limit > 0 && u.length == u.limit && u.last.at <= closes

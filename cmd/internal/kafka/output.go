@@ -21,7 +21,7 @@ const (
 	// maxWrite is how many bytes are written at a time, unless a single record is larger. It keeps batches below the megabyte
 	// that a topic accepts by default.
 	maxWrite = 512 << 10
-	// writeTimeout is how long the brokers may take to acknowledge that.
+	// writeTimeout is how long the brokers may take to acknowledge a write.
 	writeTimeout = 10 * time.Second
 	// warningPeriod is the time between warnings about records, after the first ones.
 	warningPeriod = 10 * time.Second
@@ -49,9 +49,9 @@ type outgoing struct {
 	item *item
 }
 
-// answer writes the answers to some items of a topic with a number of partitions. An answer has the key, the headers and
-// the time of its record, and its partition if the topics have equally many. Each item ends as used or rejected, unless
-// there is an error.
+// answer writes the answers to items. partitions is the number of partitions of the input topic. An answer has the
+// key, the headers and the time of its record, and also its partition if both topics have equally many. Each item
+// ends as used or rejected, unless there is an error.
 func (o *output) answer(ctx context.Context, items []*item, values [][]byte, partitions int) error {
 	if time.Since(o.read) > metadataPeriod {
 		meta, err := o.describe(ctx, o.topic.to)
@@ -86,7 +86,7 @@ func rejection(x *item) string {
 	return fmt.Sprintf("rejected the record at partition %d, offset %d of %s: %s", x.Partition, x.Offset, x.Topic, reasonOf(x))
 }
 
-// report logs and counts the rejected items among some, once, and writes them to the topic of --rejected if there is one.
+// report logs and counts each rejected item that has not been reported yet, and writes it to the topic of --rejected, if any.
 func (o *output) report(ctx context.Context, items []*item) error {
 	var records []outgoing
 	for _, x := range items {
@@ -186,7 +186,7 @@ func (o *output) produce(ctx context.Context, records []outgoing) []error {
 	copies := make([]*kgo.Record, len(records))
 	index := make(map[*kgo.Record]int, len(records))
 	for i, r := range records {
-		copies[i] = new(r.Record) // the client changes it
+		copies[i] = new(r.Record) // the client modifies the records that it produces
 		index[copies[i]] = i
 	}
 
@@ -197,7 +197,7 @@ func (o *output) produce(ctx context.Context, records []outgoing) []error {
 	return errs
 }
 
-// failure returns the error for a write that has failed whatever its records.
+// failure returns the error for a write that has failed for a reason other than its records.
 func (o *output) failure(topic string, err error) error {
 	if isAny(err, kerr.UnknownTopicID, kerr.UnknownTopicOrPartition) {
 		o.PurgeTopicsFromProducing(topic) // so that the client accepts a new topic of that name

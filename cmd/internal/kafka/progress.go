@@ -22,9 +22,9 @@ const noPositions = "not all servers and proxies store positions, so only the gr
 
 // ownedPartition is a session's progress in a partition that the group has assigned to it.
 //
-// Neither position.Offset nor committed ever decreases, and neither passes a record that is not done. To go back, the session
-// forgets the partition and begins it again. The model gets each offset before the group does, so a kill between the two
-// repeats nothing.
+// Neither position.Offset nor committed ever decreases, and neither passes a record that is not done. To go back,
+// the session forgets the partition and begins it again. The model gets each offset before the group does, so no
+// record is learned twice after a kill between the two.
 type ownedPartition struct {
 	source    string             // The partition's name in the model's positions.
 	position  positions.Position // The model's position if recorded is set, and otherwise where the reading began.
@@ -106,7 +106,7 @@ func (s *session) reconcile(stored positions.Map) {
 	}
 }
 
-// skipLearned removes the records of a partition before an offset from the queue: a call that has failed has learned them.
+// skipLearned removes a partition's records before an offset from the queue, because a failed call has learned them.
 func (s *session) skipLearned(number int32, offset int64) {
 	s.queue = slices.DeleteFunc(s.queue, func(x *item) bool {
 		learned := x.Partition == number && x.Offset < offset
@@ -187,8 +187,8 @@ func (s *session) begin(number int32, k storedProgress) {
 	s.status.advance(number, r.offset)
 }
 
-// reached returns how far each partition can be committed once the first n items of the queue are done. after is the
-// streak of rejections at that point. The result lacks the partitions that no broker has answered for yet.
+// reached returns how far each partition can be committed once the first n items of the queue are done. after is
+// the streak of rejections at that point. The result lacks the partitions for which no broker has answered yet.
 func (s *session) reached(n int, after streak) offsets {
 	all := offsets{}
 	for _, p := range s.source.cursors {
@@ -210,8 +210,8 @@ func (s *session) reached(n int, after streak) offsets {
 	return all
 }
 
-// request returns the request for a call that reaches some offsets with some items, and the index of each partition's range.
-// It has all partitions, so that a challenger gets all positions. It is nil unless the model stores positions.
+// request returns the request for a call that sends items and advances to the offsets reached, and the index of each partition's
+// range in it. It covers all partitions, so that a challenger gets all positions. It is nil unless the model stores positions.
 func (s *session) request(reached offsets, items []*item) (r *positions.Request, ranges map[int32]int) {
 	if !s.storing() {
 		return nil, nil
@@ -265,7 +265,7 @@ func (s *session) notes(reached offsets, items []*item) positions.Map {
 	return notes
 }
 
-// record notes that a call has reached some offsets.
+// record notes that the model has stored the offsets reached.
 func (s *session) record(reached offsets) {
 	for number, offset := range reached {
 		s.owned[number].position.Offset = offset
@@ -300,7 +300,8 @@ func (s *session) settle() error {
 	return brokerFailure(s.commit(uncommitted, true))
 }
 
-// warnOfUnclean reports once that records may be repeated in a partition whose end is known.
+// warnOfUnclean warns once that records of a partition may be processed again after an unclean stop. The
+// partition's end must be known.
 func (s *session) warnOfUnclean(number int32) {
 	p := s.owned[number]
 	if n := min(s.source.cursor(number).lastStable-p.committed, maxBatch); p.unclean && n > 0 {
@@ -310,7 +311,8 @@ func (s *session) warnOfUnclean(number int32) {
 	p.unclean = false
 }
 
-// commit commits some partitions as far as they are done. Without active, it releases those that it has marked as active.
+// commit commits the given partitions as far as they are done. If active is false, it releases the partitions that
+// it has marked as active.
 func (s *session) commit(numbers []int32, active bool) error {
 	reached := s.reached(0, s.streak)
 	commits := map[int32]commit{}

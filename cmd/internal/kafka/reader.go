@@ -26,7 +26,7 @@ const (
 	batchReserve, joinBatchReserve = 48 << 20, 12 << 20
 	// orderPatience is how long a partition that cannot be read holds back the records of the others.
 	orderPatience = 5 * time.Second
-	// staleEnd is for how long a partition that was at its end counts as having no earlier record than another one.
+	// staleEnd is how long a partition that was at its end is assumed to have no record earlier than those of other partitions.
 	staleEnd = 2 * time.Second
 	// longPoll is how long a broker may wait for records, and shortPoll the time between fetches that must not wait.
 	longPoll, shortPoll = 500 * time.Millisecond, 100 * time.Millisecond
@@ -46,8 +46,8 @@ type reader struct {
 	complete     bool      // Whether no record may overtake a partition that cannot be read.
 	skipsDeleted bool      // Whether the reader passes records that retention has deleted, and follows a truncation, instead of failing.
 	lookahead    int       // How many records each cursor should have, as far as its budget permits.
-	batchSize    int       // The size of the first batch that a fetch has brought last.
-	// timeOf replaces the time of a record, and reports whether it could. It is nil if timestamps count.
+	batchSize    int       // The size of the first batch in the latest fetch.
+	// timeOf replaces the time of a record, and reports whether it could. It is nil if the records' timestamps are used.
 	timeOf func(*record) (found bool, err error)
 
 	fetching  context.Context
@@ -59,7 +59,7 @@ type reader struct {
 	throttled map[int32]time.Time // Until when each broker refuses fetches because of a quota.
 }
 
-// newReader returns a reader without partitions. close must follow.
+// newReader returns a reader without partitions. The caller must call close.
 func newReader(ctx context.Context, b brokers, name string) (*reader, error) {
 	meta, err := b.describe(ctx, name)
 	if err != nil {
@@ -79,7 +79,7 @@ func (r *reader) close() {
 	r.fetches.Wait()
 }
 
-// start is where a partition is read.
+// start is the place from which a partition is read.
 type start struct {
 	offset  int64
 	lenient bool // Whether to begin at a later offset if retention has deleted this one.
@@ -89,7 +89,7 @@ type start struct {
 	last  *positions.Bookmark
 }
 
-// seek reads a partition from an offset on, and drops what it has of it.
+// seek reads a partition from an offset on, and drops the records that were already fetched from it.
 func (r *reader) seek(number int32, from start) *cursor {
 	r.drop(number)
 	p := &cursor{number: number, next: from.offset, lenient: from.lenient, limit: math.MaxInt64, epochs: historyEndingIn(from.epoch), last: from.last}
@@ -218,7 +218,7 @@ func (r *reader) readError(patience time.Duration) error {
 	return nil
 }
 
-// await starts the fetches that are needed, and waits for the end of one, or for a short time.
+// await starts the fetches that are needed, and waits until one of them ends, or for a short time.
 func (r *reader) await(ctx context.Context) error {
 	if err := r.refresh(ctx); err != nil {
 		return err
@@ -296,7 +296,7 @@ func (r *reader) receive(ctx context.Context, result fetched) error {
 		p.fetching = false
 	}
 	if throttle := result.throttle(); throttle > 0 {
-		// The partitions are healthy, so they keep their turns.
+		// Throttling is no failure of the partitions, so the merge continues to wait for them.
 		r.throttled[result.broker] = time.Now().Add(throttle)
 		return nil
 	}

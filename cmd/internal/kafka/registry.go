@@ -31,7 +31,7 @@ const (
 	// replicationLag is how long a consumer waits for a schema that the registry lacks, since a replica can be behind
 	// the producers. It is shorter than snapshotPatience.
 	replicationLag = 50 * time.Second
-	// unknownFor is how long the registry is not asked again for an id that it still lacks after that.
+	// unknownFor is how long an id that is still missing after replicationLag is not looked up again.
 	unknownFor = 5 * time.Second
 
 	// Records that only happen to begin with a zero byte have arbitrary ids, and waiting for each would stall the consumer.
@@ -46,7 +46,7 @@ type registry struct {
 	schemas map[uint32]schema
 
 	missing map[uint32]time.Time // when the wait ends, for each id that the registry has lacked so far
-	highest uint32               // of the ids that it has had
+	highest uint32               // the highest id that the registry has returned
 }
 
 // schema is what a registry has for an id. All fields are zero for JSON.
@@ -54,7 +54,7 @@ type schema struct {
 	avro       *avro.Schema
 	conversion *dataset.Conversion
 	reason     error     // why its records cannot be read
-	expires    time.Time // zero if never
+	expires    time.Time // when this cache entry expires; zero if never
 }
 
 // newRegistry returns the registry at a URL, which may be empty. Errors do not quote the URL, which may have a password.
@@ -101,7 +101,7 @@ var (
 	errProtobuf   = errors.New("the record is Protobuf, which is not supported: convert the topic to JSON or Avro")
 )
 
-// text returns the JSON of a record's value, or the reason why it has none. An error is that of the registry.
+// text returns the JSON of a record's value, or the reason why it has none. err is a failure of the registry.
 func (r *registry) text(ctx context.Context, value []byte) (text []byte, reason, err error) {
 	if !hasSchemaID(value) {
 		return value, nil, nil
@@ -124,7 +124,7 @@ func (r *registry) text(ctx context.Context, value []byte) (text []byte, reason,
 	return text, nil, nil
 }
 
-// conversion returns that of a value for which text has just been called, or nil.
+// conversion returns the conversion of Kafka Connect's types for a value, or nil. text must just have been called for the value.
 func (r *registry) conversion(value []byte) *dataset.Conversion {
 	if !hasSchemaID(value) {
 		return nil
@@ -134,7 +134,6 @@ func (r *registry) conversion(value []byte) *dataset.Conversion {
 
 func hasSchemaID(value []byte) bool { return len(value) >= prefixSize && value[0] == 0 }
 
-// schema returns the one with an id.
 func (r *registry) schema(ctx context.Context, id uint32) (schema, error) {
 	s, known := r.schemas[id]
 	if known && (s.expires.IsZero() || time.Now().Before(s.expires)) {
@@ -213,7 +212,7 @@ func (r *registry) load(ctx context.Context, id uint32) (schema, error) {
 	return s, nil
 }
 
-// referenced returns the texts of the schemas that one needs and that have not been seen, and then its own.
+// referenced returns the texts of the schemas that s refers to and that have not been seen, followed by the text of s.
 func (r *registry) referenced(ctx context.Context, s sr.Schema, seen map[sr.SchemaReference]bool) (texts []string, err error) {
 	for _, reference := range s.References {
 		if seen[reference] || len(seen) == maxReferences { // parsing then names the type that is missing

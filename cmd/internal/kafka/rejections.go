@@ -26,8 +26,8 @@ type streak struct {
 	learnedBefore bool // Whether the model had learned from the topic when the session began.
 	useful        bool // Whether the session has used any record.
 
-	// firstUnlabeled is the first offset without a label in each partition, until the session uses a record. Only that
-	// shows that --label is spelled correctly. Unlike the fields below, it outlasts the end of a streak.
+	// firstUnlabeled is the first offset without a label in each partition, until the session uses a record. Only a
+	// used record shows that --label is spelled correctly. Unlike the fields below, it outlasts the end of a streak.
 	firstUnlabeled offsets
 
 	length int
@@ -35,7 +35,7 @@ type streak struct {
 	last   *item
 }
 
-// after returns the streak after an item. A pending one counts as used.
+// after returns the streak as it is after an item. A pending item counts as used.
 func (s streak) after(x *item) streak {
 	if x.unlabeled() && !s.useful {
 		s.firstUnlabeled = withFirst(s.firstUnlabeled, x)
@@ -59,7 +59,7 @@ func (s streak) after(x *item) streak {
 	return s
 }
 
-// withFirst returns some offsets with that of an item, unless they have its partition. It does not change its argument.
+// withFirst returns first with an item's offset added, unless first already has the item's partition. It does not change first.
 func withFirst(first offsets, x *item) offsets {
 	if _, has := first[x.Partition]; has {
 		return first
@@ -75,7 +75,7 @@ func (s streak) passes(x *item) bool {
 	return s.passUnlabeled && x.unlabeled() && hasLearned
 }
 
-// ended returns the streak without its records.
+// ended returns the streak after its end, with no rejected records in it.
 func (s streak) ended() streak {
 	s.length = 0
 	s.first = nil
@@ -134,7 +134,7 @@ func (s *session) hasLearned(ctx context.Context, group, owner string) (bool, er
 
 	advanced := offsets{}
 	for number := range s.source.partitions {
-		// Unlike the offsets, a bookmark still shows it when retention has deleted the learned records.
+		// Unlike the offsets, a bookmark still shows learning when retention has deleted the learned records.
 		if _, found := s.model.Positions.Bookmark(s.source.source(number)); found {
 			return true, nil
 		}
@@ -164,7 +164,7 @@ func (s *session) hasLearned(ctx context.Context, group, owner string) (bool, er
 	return false, nil
 }
 
-// warnOfUnlabeled warns once for each long run of records that are passed because they lack their label. x is done.
+// warnOfUnlabeled warns once for each long run of records that are skipped because they lack their label. x is a finished item.
 func (s *session) warnOfUnlabeled(x *item) {
 	if x.state == pending {
 		s.unlabeled = 0

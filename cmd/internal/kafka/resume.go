@@ -24,7 +24,7 @@ type resumption struct {
 	generation uint64        // The generation of the model's next position.
 	since      string        // The value of --since that has caused the last move, or "".
 	origin     int64         // The offset at which the owner began to read the partition.
-	warning    string        // A message about records that are skipped or repeated, or "".
+	warning    string        // A message about records that are skipped or learned again, or "".
 	learned    positions.Gap // Records after the start that the model has already.
 }
 
@@ -114,7 +114,7 @@ func (k storedProgress) relearn() resumption {
 	}
 }
 
-// moveWarning describes the records that a model skips or repeats when its position moves. It returns "" if there are none.
+// moveWarning describes the records that a model skips or learns again when its position moves. It returns "" if there are none.
 func moveWarning(from, to int64) string {
 	switch {
 	case to > from:

@@ -12,8 +12,8 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/wire/positions"
 )
 
-// rewind moves a group to the time of --since. It does so only once, so that a restart or a further consumer with the same
-// options repeats nothing. Kafka allows it only while the group has no members.
+// rewind moves a group to the time of --since. It does so only once, so that a restart or a further consumer with
+// the same options does not read records again. Kafka allows it only while the group has no members.
 func (b brokers) rewind(ctx context.Context, group string, meta topicMetadata, stored positions.Map, log *slog.Logger) error {
 	stored, err := b.translate(ctx, meta, meta.numbers(), stored)
 	if err != nil {

@@ -18,7 +18,7 @@ const (
 	maxNames = 1 << 16
 	// conclusive is the number of rows that show whether a column exists.
 	conclusive = 20
-	// followPeriod is how often a job that follows its model begins again.
+	// followPeriod is how often a job with Plan.Follows is connected and begun again.
 	followPeriod = 5 * time.Second
 )
 
@@ -104,7 +104,7 @@ func (s *session) warnOfRows() {
 	}
 }
 
-// sample is the messages of some items.
+// sample presents the first queued items as dataset.Messages.
 type sample struct {
 	source *source
 	items  []*item

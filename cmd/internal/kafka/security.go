@@ -22,10 +22,10 @@ const PasswordVariable = "JUBATUS_KAFKA_PASSWORD"
 
 // Security says how to connect to brokers. The zero value uses neither TLS nor SASL.
 type Security struct {
-	TLS           bool   // is implied by the next three
-	CA, Cert, Key string // files
+	TLS           bool   // implied by CA, Cert and Key
+	CA, Cert, Key string // the paths of PEM files
 
-	Mechanism, User string // of SASL
+	Mechanism, User string // the SASL mechanism and user
 	PasswordFile    string // replaces PasswordVariable
 }
 
@@ -48,7 +48,7 @@ func (s Security) clientOptions() (options []kgo.Opt, err error) {
 	return options, nil
 }
 
-// tlsConfig returns a configuration with some files, each of which may be empty.
+// tlsConfig returns a TLS configuration from the given files. Each path may be empty.
 func tlsConfig(ca, certificate, key string) (*tls.Config, error) {
 	const pair = "--kafka_cert and --kafka_key"
 	config, err := cert.PEMFiles{
@@ -76,7 +76,7 @@ func fileReader(option, path string) func() ([]byte, error) {
 	}
 }
 
-// mechanism returns one of SASL. The password is read for each connection, so that it can be changed.
+// mechanism returns the named SASL mechanism. The password is read for each connection, so that it can be changed.
 func mechanism(name, user, file string) (m sasl.Mechanism, err error) {
 	auth := func(context.Context) (scram.Auth, error) {
 		password, err := readPassword(file)

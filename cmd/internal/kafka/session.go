@@ -16,8 +16,8 @@ import (
 
 // session is a consumer's membership in the group of one topic and one model.
 //
-// Each record of an owned partition is done, in the queue, or still in the source, and these three follow each other in the
-// order of offsets. The source has a cursor exactly for the partitions whose value in owned is not nil.
+// Each record of an owned partition is done, in the queue, or still in the source, in this order of offsets. The
+// source has a cursor exactly for the partitions whose value in owned is not nil.
 type session struct {
 	*consumer
 	source *source
@@ -28,7 +28,7 @@ type session struct {
 	owned     map[int32]*ownedPartition // A value is nil until it is known where to continue.
 	queue     []*item                   // The records that have left the source, and are not done.
 	streak    streak                    // The rejections directly before the queue.
-	unlabeled int                       // How many records without a label were passed since one was learned.
+	unlabeled int                       // How many records without a label were skipped since one was learned.
 	parser    parser
 	limit     int // The most records in the next call.
 
@@ -43,7 +43,7 @@ type session struct {
 	resumed  bool      // Whether the group had processed records before a partition was assigned.
 }
 
-// newSession joins the group. close must follow.
+// newSession joins the group. The caller must call close.
 func (c *consumer) newSession(ctx context.Context) (_ *session, err error) {
 	s := &session{consumer: c, owned: map[int32]*ownedPartition{}, streak: streak{limit: c.topic.maxRejected}, limit: maxBatch}
 	if s.model, err = c.job.Positions(ctx); err != nil {
@@ -126,7 +126,7 @@ func (s *session) lost(numbers []int32) {
 	s.release(numbers, errors.New("the group's session has ended"))
 }
 
-// release gives up partitions. cause is why they are not committed, or nil.
+// release gives up partitions. If cause is not nil, it is why they cannot be committed.
 func (s *session) release(numbers []int32, cause error) {
 	for _, number := range numbers {
 		if n := s.uncommitted(number); n > 0 && cause != nil {
@@ -137,7 +137,8 @@ func (s *session) release(numbers []int32, cause error) {
 	}
 }
 
-// forget drops what the session has of a partition, so that it resumes it again if it owns it.
+// forget drops the session's state of a partition. If the session still owns the partition, it then resumes it
+// from the stored progress.
 func (s *session) forget(number int32) {
 	if _, owns := s.owned[number]; owns {
 		s.owned[number] = nil
@@ -151,7 +152,7 @@ func (s *session) forget(number int32) {
 // numbers returns the numbers of the partitions that the session owns.
 func (s *session) numbers() []int32 { return slices.Sorted(maps.Keys(s.owned)) }
 
-// close commits all partitions and leaves the group. It fails if records will be repeated.
+// close commits all partitions and leaves the group. It fails if the next consumer will process records again.
 func (s *session) close() error {
 	s.mu.Lock()
 	err := s.commit(s.numbers(), false)
@@ -206,8 +207,8 @@ func (s *session) step(ctx context.Context) error {
 	return s.process(ctx)
 }
 
-// checkRivals fails if the group has had consumers for another model or output since this one joined it. Those of a model
-// that has just been created again leave by themselves.
+// checkRivals fails if the group has had consumers for another model or output since this one joined it. The
+// consumers of a model that has just been recreated leave by themselves.
 func (s *session) checkRivals(ctx context.Context) error {
 	if s.admitted || s.joined.IsZero() {
 		return nil
@@ -261,7 +262,7 @@ func (s *session) fill(ctx context.Context) error {
 	return nil
 }
 
-// reportSource gives the status what holds the source up, and how far in time each partition is done.
+// reportSource updates the status with what is blocking the source, and with how far in time each partition is done.
 func (s *session) reportSource() {
 	s.status.setUnreadable(s.source.readError(orderPatience))
 	if s.source.outcomes == nil {

@@ -91,12 +91,12 @@ func (s *snapshot) await() (*item, error) {
 	return nil, s.ctx.Err()
 }
 
-// reachedOpenWindow reports whether the next event could still get an outcome when the snapshot began.
+// reachedOpenWindow reports whether the next event could still get an outcome at the time when the snapshot began.
 func (s *snapshot) reachedOpenWindow() bool {
 	if s.outcomes == nil {
 		return false
 	}
-	p, _, _ := s.earliest() // next reports an error
+	p, _, _ := s.earliest() // an error is ignored here, because next reports it
 	if p == nil {
 		return false
 	}

@@ -79,8 +79,8 @@ func (s *snapshot) seekAll() error {
 	return nil
 }
 
-// moves returns the commits with which --since would move a group. There are none if the model has started with that value
-// before, so that a nightly job with --since 2d repeats nothing.
+// moves returns the commits with which --since would move a group. There are none if the model has started with
+// that value before, so that a nightly job with --since 2d learns no record twice.
 func (s *snapshot) moves(known positions.Map) (map[int32]*commit, error) {
 	all := map[int32]*commit{}
 	if s.topic.since == "" || hasMoved(s.topic.since, s.topicMetadata, nil, known) {

@@ -24,7 +24,7 @@ type source struct {
 	clock    clockWatch
 }
 
-// newSource returns a source without partitions, which can be used until the context ends. close must follow.
+// newSource returns a source without partitions, which can be used until the context ends. The caller must call close.
 func newSource(ctx context.Context, b brokers, input dataset.Options, log *slog.Logger, counts *counters) (*source, error) {
 	r, err := newReader(ctx, b, b.topic.Name)
 	if err != nil {
@@ -37,7 +37,7 @@ func newSource(ctx context.Context, b brokers, input dataset.Options, log *slog.
 	}
 
 	if o != nil {
-		// The more waiting events are known, the sooner they reveal a silence of the outcomes.
+		// The more waiting events are known, the sooner it shows that outcomes have stopped arriving.
 		r.lookahead = math.MaxInt
 	}
 	if b.topic.join.Time.Event != "" {
@@ -62,7 +62,7 @@ func (t *Topic) readTime(ctx context.Context, parser *rowParser, event *record) 
 	}
 	rows, row, unreadable := parser.parse(x)
 	if unreadable != nil {
-		// The record is rejected or skipped in its turn, when it is parsed again.
+		// The record is rejected or skipped later, when it is parsed again.
 		return false, nil
 	}
 
@@ -106,8 +106,8 @@ func (s *source) label(rows *dataset.Reader, row *dataset.Row) error {
 
 // delay is why a source has no record.
 type delay struct {
-	reader *reader // The reader whose await may bring one, or nil if the items so far must be done first.
-	brief  bool    // Whether the brokers have what is missing.
+	reader *reader // The reader whose await may bring a record, or nil if the items so far must be finished first.
+	brief  bool    // Whether the brokers already have the missing records, so that the delay is short.
 }
 
 // worthWaiting reports whether a batch that has some items, and has waited for some time, should wait for another fetch.
@@ -192,10 +192,11 @@ func (s *source) decide(ctx context.Context, x *item, flushed bool) (ready bool,
 	return true, delay{}, nil
 }
 
-// countEvents gives the join the offsets of the events at some times. Without them, it goes by the events that it has seen.
+// countEvents gives the join the offsets of the events at the given times. Without these offsets, the join relies
+// on the events that it has seen.
 func (s *source) countEvents(ctx context.Context, times [3]int64) {
 	if s.timeOf != nil {
-		// The brokers know only timestamps.
+		// The brokers can only search by timestamps, not by the column of --time.
 		return
 	}
 
@@ -213,7 +214,7 @@ func (s *source) countEvents(ctx context.Context, times [3]int64) {
 	s.outcomes.SetOffsets(sums)
 }
 
-// idle keeps the account of the outcomes current while there is no event.
+// idle keeps the counts of the outcomes current while there is no event.
 func (s *source) idle(ctx context.Context, flushed bool) error {
 	s.idleAt = time.Now().UnixMilli()
 	s.decision = join.Decision{}
@@ -263,7 +264,7 @@ func (s *source) Waiting(from, to int64) (n int) {
 // Ratio implements join.Topics.
 func (s *source) Ratio() float64 { return s.outcomes.reader.written() / max(s.written(), 1) }
 
-// readError is like that of a reader, also for the outcomes.
+// readError is like reader.readError, but also covers the topic of the outcomes.
 func (s *source) readError(patience time.Duration) error {
 	if err := s.reader.readError(patience); err != nil || s.outcomes == nil {
 		return err

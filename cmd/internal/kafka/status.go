@@ -62,7 +62,6 @@ var (
 		"Outcomes without a known event, including those for the events of other consumers.", "group", "topic")
 )
 
-// counters counts records.
 type counters struct {
 	processed, rejected, repeated atomic.Int64
 	kinds                         [len(join.Counts{})]atomic.Int64 // The outcomes, by their join.Kind.
@@ -78,10 +77,10 @@ type status struct {
 	mu          sync.Mutex
 	group       string
 	next, end   offsets         // The lag of an assigned partition lies between these. A new one may have no end yet.
-	clocks      map[int32]int64 // The time of each partition's first event that is not done, if a join has one.
+	clocks      map[int32]int64 // For a join, the time of each partition's first unfinished event.
 	member      bool            // Whether the consumer has joined the group.
 	paused      error           // Why the consumer waits.
-	unreachable error           // Why the ends are not known.
+	unreachable error           // Why the end offsets are not known.
 	unreadable  error           // Why a partition cannot be read.
 	silent      error           // Why the events of a join are held back.
 	rejecting   error           // The error for a long streak of rejections.
@@ -198,7 +197,7 @@ func (s *status) watch(b brokers, line StatusLine) (stop func(), err error) {
 	}, nil
 }
 
-// measure asks the brokers for the ends of the partitions. Events whose windows are open are no lag.
+// measure asks the brokers for the ends of the partitions. Events whose windows are open do not count as lag.
 func (s *status) measure(ctx context.Context, b brokers) {
 	var partitions []int32
 	s.locked(func() { partitions = slices.Collect(maps.Keys(s.next)) })
@@ -214,7 +213,7 @@ func (s *status) measure(ctx context.Context, b brokers) {
 	default:
 		end, err = b.listOffsets(limited, s.topic.Name, partitions, lastStable)
 	}
-	if len(end) > 0 { // the reader reports single partitions
+	if len(end) > 0 { // a partial result is no error here, because the reader reports failing partitions
 		s.locked(func() { s.end = end })
 		err = nil
 	}

@@ -15,12 +15,12 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/wire/positions"
 )
 
-// This file detects that a partition has lost the end of its log, as after a power failure or an unclean election. Other
-// records then get offsets that a reader has passed already.
+// This file detects that a partition has lost the end of its log, as after a power failure or an unclean election.
+// Other records then get offsets that a reader has passed already.
 //
-// Each fetch names the leader epoch of the record before its offset, from which the broker tells where its log diverges.
-// A reader that resumes a partition also compares the model's last record with the one at that offset, because not
-// every position has an epoch, and not every broker checks it.
+// Each fetch names the leader epoch of the record before its offset, from which the broker determines where its
+// log diverges. A reader that resumes a partition also compares the model's last record with the one at that
+// offset, because not every position has an epoch, and not every broker checks it.
 
 // leaderEpoch numbers the term of the leader that has written a batch. The zero value is an unknown epoch.
 type leaderEpoch struct {
@@ -81,7 +81,7 @@ func (h epochHistory) before(offset int64) leaderEpoch {
 	return leaderEpoch{}
 }
 
-// withEvidence returns the start with what a model has stored about the records before it, in a source's generation.
+// withEvidence adds to the start what a model has stored about the records before it, in the given generation of a source.
 func (s start) withEvidence(stored positions.Map, source string, generation uint64) start {
 	position, has := stored[source]
 	if !has || position.Generation != generation {
@@ -100,7 +100,7 @@ func (s start) withEvidence(stored positions.Map, source string, generation uint
 type errTruncated struct {
 	topic     string
 	partition int32
-	from, to  int64 // The lost offsets, without to.
+	from, to  int64 // The lost offsets; to is exclusive.
 }
 
 func (e errTruncated) Error() string {
@@ -194,7 +194,7 @@ func (s *session) goBack(lost errTruncated) {
 	s.status.advance(number, offset)
 }
 
-// goBack is like that of a session. The partition is then read up to its present end.
+// goBack is like session.goBack. The partition is then read up to its present end.
 func (s *snapshot) goBack(lost errTruncated) error {
 	s.log.Warn(lost.warning())
 	number := lost.partition
@@ -220,7 +220,7 @@ func (r *reader) seekAgain(old *cursor, offset int64, lost errTruncated) *cursor
 	return p
 }
 
-// logPlace is where a record is among all that a partition has ever had. A truncation repeats offsets, but in a later epoch.
+// logPlace identifies a record among all that a partition has ever had. After a truncation, offsets are reused in a later epoch.
 type logPlace struct {
 	epoch  int32
 	offset int64

@@ -13,9 +13,9 @@ import (
 // calibrationTest collects what the answers to a test say about the thresholds of a rare label, or about the ranges of a regression.
 type calibrationTest struct {
 	model         *estimator.Model
-	probabilities bool // whether a classifier's scores are
+	probabilities bool // whether a classifier's scores are probabilities
 	ranking       calibration.Ranking
-	pairs         []engine.Pair // the latest
+	pairs         []engine.Pair // the latest estimates of a regression with their targets
 }
 
 // testedPairs is the number of a test's last rows whose ranges are checked.
@@ -33,7 +33,7 @@ func beginCalibration(c *Candidate) *calibrationTest {
 	return &calibrationTest{model: c.Model, probabilities: k.Probabilities}
 }
 
-// add counts the answer to a row of the test. It does nothing for nil.
+// add counts the answer to a row of the test. It does nothing if the receiver is nil.
 func (t *calibrationTest) add(x examples.Truth, a estimator.Answer) {
 	switch {
 	case t == nil:
@@ -49,8 +49,8 @@ func (t *calibrationTest) add(x examples.Truth, a estimator.Answer) {
 	}
 }
 
-// finish completes a candidate. A regression in this process takes the errors of the test for its quantiles. Without a test, the
-// thresholds are those of the latest learned rows.
+// finish completes a candidate. A local regression takes the errors of the test for its quantiles. Without a test,
+// the thresholds are those of the latest learned rows.
 func (t *calibrationTest) finish(ctx context.Context, c *Candidate) {
 	if t == nil {
 		return
@@ -62,7 +62,7 @@ func (t *calibrationTest) finish(ctx context.Context, c *Candidate) {
 	for _, label := range t.model.Chosen {
 		table := t.ranking.Table()
 		if c.Tested == nil {
-			table, _ = t.model.Thresholds(ctx, label) // a server of release 1.9.0, or one without evaluation, has none to show
+			table, _ = t.model.Thresholds(ctx, label) // after an error, as from a server without evaluation, no thresholds are shown
 		}
 		c.Rare = score.NewRare(label, table)
 	}

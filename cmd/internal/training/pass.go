@@ -20,7 +20,7 @@ type pass struct {
 	rows        *examples.Converter
 	score       *score.Score
 	calibration *calibrationTest // nil unless it is a test
-	step        func(rows int)   // is called with the number of rows that were processed
+	step        func(rows int)   // called with the number of rows that were processed
 	limit       time.Duration    // ends the pass with an error; 0 for none
 	learn       bool
 	keepOrder   bool // whether even the servers of a cluster get one batch after the other
@@ -108,7 +108,7 @@ func (p *pass) mayContinue(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// oneByOne asks a model about each example, and then trains it with that.
+// oneByOne asks a model about each example, and then trains it with that example.
 func (p *pass) oneByOne(ctx context.Context, batch []examples.Example) (all []estimator.Answer, err error) {
 	for one := range slices.Chunk(batch, 1) {
 		answers, err := p.model.Answers(ctx, one)
@@ -125,10 +125,10 @@ func (p *pass) oneByOne(ctx context.Context, batch []examples.Example) (all []es
 
 // OddRow is a row, and the score that it had before it was learned.
 type OddRow struct {
-	File   string  `json:"file,omitempty"` // if there are several
+	File   string  `json:"file,omitempty"` // set only if there are several files
 	Line   int     `json:"line"`
 	Score  float64 `json:"score"`
-	Reason string  `json:"reason,omitempty"` // of an alarm
+	Reason string  `json:"reason,omitempty"` // set only for an alarm
 }
 
 // maxOddRows is how many rows with the highest scores are kept.
@@ -137,7 +137,7 @@ const maxOddRows = 5
 // observe trains a model that needs no labels, in the order of the rows. step is as in a pass.
 func (c *Candidate) observe(ctx context.Context, rows *examples.Converter, step func(int)) error {
 	flow := c.Model.Flow(true)
-	flow.Tasks = 2 // a signal waits for them, and an anomaly detector may be slow
+	flow.Tasks = 2 // few tasks, because a signal waits for them, and an anomaly detector may be slow
 	err := rows.Process(flow, func(batch []examples.Example) (examples.Task, error) {
 		var scores []estimator.Answer
 		call := func() (err error) {

@@ -67,7 +67,7 @@ func (p *pass) teach(ctx context.Context) error {
 	return err
 }
 
-// serverScore adds to a score how good a server's answers were on average. These are the answers to all clients.
+// serverScore adds a server's average quality to a score. The average covers the server's answers to all clients.
 type serverScore struct {
 	score    *score.Score
 	unscored []examples.Truth

@@ -15,7 +15,7 @@ var errNothingToStore = errors.New("no row has both an id and a value")
 
 // store gives all rows to a nearest neighbor model. step is as in a pass.
 func (r *Trainer) store(ctx context.Context, c *Candidate, step func(int)) error {
-	if c.Model.Remote { // other clients may also change its number of rows
+	if c.Model.Remote { // a server's own count would include the rows of other clients
 		return r.setRows(ctx, c, step)
 	}
 
@@ -34,7 +34,7 @@ func (r *Trainer) store(ctx context.Context, c *Candidate, step func(int)) error
 	return err
 }
 
-// setRows sends the rows that have an id and a value. One without values would be a neighbor of unrelated rows.
+// setRows sends the rows that have an id and a value. A row without values would be a neighbor of unrelated rows.
 func (r *Trainer) setRows(ctx context.Context, c *Candidate, step func(int)) error {
 	firstSkipped := 0
 	incomplete := func(x examples.Example) bool { return x.ID == "" || x.Blank() }

@@ -42,27 +42,27 @@ type Candidate struct {
 	Model  *estimator.Model
 	Config []byte
 	Kinds  bool     // whether the model in this process records its columns
-	Labels []string // of a classifier
+	Labels []string // only for a classifier
 
-	Method                 string // its name, if several are compared
+	Method                 string // the method's name, if several are compared
 	Passes                 int    // how often it learned all rows
 	Seconds                float64
-	Rows                   int                 // that a model without labels has learned
-	Oddest                 []OddRow            // of an anomaly detector, sorted by score
-	Sample                 outliergroup.Sample // of the rows that an anomaly detector has learned
-	Learned                *score.Score        // of every row before it was learned; nil for a model without labels
-	Tested                 *score.Score        // of the test; nil if there is none
+	Rows                   int                 // how many rows a model without labels has learned
+	Oddest                 []OddRow            // an anomaly detector's highest-scoring rows, sorted by score
+	Sample                 outliergroup.Sample // the first rows that an anomaly detector has learned
+	Learned                *score.Score        // from predicting each row before it was learned; nil for a model without labels
+	Tested                 *score.Score        // from the test; nil if there is none
 	Rare                   *score.Rare         // nil unless a classifier has a rare label
-	Coverage               engine.Coverage     // of a regression's ranges in the test
+	Coverage               engine.Coverage     // how often a regression's ranges were right in the test
 	Skipped, Weightless    int                 // rows without a label or an id, and with the weight 0
 	Warnings, TestWarnings []string
 	Err                    error // why the method is not comparable
 }
 
-// Score returns the score that counts.
+// Score returns the score of the test, or without a test the score during learning.
 func (c *Candidate) Score() *score.Score { return cmp.Or(c.Tested, c.Learned) }
 
-// Teach trains a model that exists: a server, or one from a file. k is its knowledge.
+// Teach trains a model that exists: a server, or one from a file. k describes the model.
 func (r *Trainer) Teach(ctx context.Context, m *estimator.Model, k *examples.Knowledge) (*Candidate, error) {
 	c := &Candidate{Model: m, Config: k.Config, Kinds: k.Kinds, Passes: 1}
 	err := r.measure(ctx, c, 0)
@@ -85,7 +85,7 @@ func (r *Trainer) try(ctx context.Context, method string, config []byte, limit t
 	}
 	k.Declarable = k.Declarable && !r.Verbatim
 	c := &Candidate{Method: method, Config: r.Rows.Declare(config, k), Kinds: k.Kinds, Passes: 1}
-	if r.Rows.Whole && k.Recommended && k.Edition < 3 { // a few hundred rows are too few for it to learn them just once
+	if r.Rows.Whole && k.Recommended && k.Edition < 3 { // these editions need several passes over a small table
 		c.Passes = min(max(1, 1000/len(r.Rows.First)), 10)
 	}
 	if c.Model, err = estimator.Open(r.Rows.Type, c.Config, k); err != nil {
@@ -167,7 +167,7 @@ func (r *Trainer) Compare(ctx context.Context) (all []*Candidate, err error) {
 		return nil, err
 	}
 	for _, method := range slices.Sorted(maps.Keys(configs)) {
-		if strings.HasSuffix(method, "unlearner") { // the method of another one
+		if strings.HasSuffix(method, "unlearner") { // only a variant of another method
 			continue
 		}
 		// The winner must record its columns, so that predict and servers read rows as the comparison did.
@@ -185,7 +185,7 @@ func (r *Trainer) Compare(ctx context.Context) (all []*Candidate, err error) {
 			place = len(all)
 		}
 		if all = slices.Insert(all, place, c); len(all) > 1 {
-			all[max(place, 1)].Model.Close() // the one that is not the best, or no longer
+			all[max(place, 1)].Model.Close() // closes the model that is not, or no longer, the best
 		}
 	}
 	if all[0].Err != nil {
@@ -194,7 +194,7 @@ func (r *Trainer) Compare(ctx context.Context) (all []*Candidate, err error) {
 	return all, nil
 }
 
-// better reports whether a candidate has succeeded, and another one has failed or has a worse score.
+// better reports whether c has succeeded, and the other candidate has failed or has a worse score.
 func (c *Candidate) better(than *Candidate) bool {
 	a, _ := c.Score().Results()
 	b, _ := than.Score().Results()

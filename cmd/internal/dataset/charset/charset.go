@@ -28,7 +28,7 @@ import (
 var (
 	// ErrUnknown is the error of Named.
 	ErrUnknown = errors.New("unknown encoding")
-	// ErrInvalid is the kind of error for bytes that are no text in the encoding.
+	// ErrInvalid is the kind of error for bytes that are not valid text in the encoding.
 	ErrInvalid = errors.New("the text is not valid")
 )
 
@@ -40,7 +40,7 @@ type Encoding struct {
 	replaces bool              // whether invalid bytes become U+FFFD instead of an error
 }
 
-// Named returns the encoding with a name of the WHATWG or the IANA, or UTF-8 if the name is empty.
+// Named returns the encoding with the given WHATWG or IANA name, or UTF-8 if the name is empty.
 func Named(name string) (Encoding, error) {
 	if name == "" {
 		return Encoding{}, nil
@@ -87,7 +87,7 @@ func (e Encoding) Wide() bool { return bytes.IndexByte(e.encode("a"), 0) >= 0 }
 // NewReader returns a text in UTF-8, without the byte order mark that OrMarked has found. The reader returns all characters
 // before an invalid byte, and then an error of the kind ErrInvalid.
 func (e Encoding) NewReader(text *bufio.Reader) io.Reader {
-	_, _ = text.Discard(len(e.mark)) // These bytes have arrived.
+	_, _ = text.Discard(len(e.mark)) // Cannot fail, because these bytes are already buffered.
 	return transform.NewReader(text, stream{e.decoder(), e})
 }
 
@@ -128,9 +128,10 @@ var (
 	utf32BE = utf32.UTF32(utf32.BigEndian, utf32.IgnoreBOM)
 )
 
-// marked are the encodings with a byte order mark. That of UTF-32LE begins with that of UTF-16LE, so it comes first.
+// marked are the encodings with a byte order mark. The mark of UTF-32LE begins with the mark of UTF-16LE, so it comes first.
 //
-// unicode.BOMOverride does not serve here: it replaces invalid UTF-16 silently, and holds back a first line of two bytes in a pipe.
+// unicode.BOMOverride does not serve here: it replaces invalid UTF-16 silently, and holds back a first line of two
+// bytes in a pipe.
 var marked = []Encoding{
 	{mark: "\xef\xbb\xbf"},
 	{mark: "\xff\xfe\x00\x00", name: "UTF-32", codec: utf32LE},

@@ -16,8 +16,8 @@ const replacement = "\ufffd"
 type strict struct {
 	transform.Transformer
 
-	// genuine is the character U+FFFD in the encoding, or nil if that lacks it. Only UTF-16, UTF-32 and GB 18030 have it, whose
-	// decoders keep no state between characters.
+	// genuine is the encoded form of U+FFFD, or nil if the encoding lacks that character. Only UTF-16, UTF-32 and GB
+	// 18030 have it, and their decoders keep no state between characters.
 	genuine []byte
 }
 
@@ -46,7 +46,7 @@ func (s strict) Transform(dst, src []byte, atEOF bool) (nDst, nSrc int, err erro
 	}
 }
 
-// validator is like encoding.UTF8Validator, but several times as fast for ASCII, which utf8.Valid checks by the word.
+// validator is like encoding.UTF8Validator, but several times as fast, because utf8.Valid checks ASCII in blocks.
 type validator struct{ transform.NopResetter }
 
 // Transform implements transform.Transformer.

@@ -6,10 +6,10 @@ import (
 	"time"
 )
 
-// calendar has the different days of a column in ascending order. Its methods compare them with what real dates are like.
+// calendar has the different days of a column in ascending order. Its methods compare them with the patterns of real dates.
 type calendar []time.Time
 
-// values returns the different values of a part of the days, in ascending order.
+// values returns the different values that one part of the dates takes, such as the month, in ascending order.
 func (c calendar) values(part func(time.Time) int) []int {
 	all := make([]int, len(c))
 	for i, day := range c {
@@ -22,7 +22,7 @@ func (c calendar) values(part func(time.Time) int) []int {
 func monthOfYear(day time.Time) int { return int(day.Month()) }
 func monthOfEra(day time.Time) int  { return 12*day.Year() + int(day.Month()) }
 
-// haveUsualYears reports whether at least half of the years could be those of records, also in the Buddhist era.
+// haveUsualYears reports whether at least half of the years are plausible for real data, also in the Buddhist era.
 func (c calendar) haveUsualYears() bool {
 	usual := 0
 	for _, day := range c {
@@ -37,7 +37,7 @@ func (c calendar) haveUsualYears() bool {
 	return 2*usual >= len(c)
 }
 
-// countUp reports whether a part of the days behaves like a counter, which knows nothing of the lengths of months and years.
+// countUp reports whether one part of the dates behaves like a counter, which ignores the lengths of months and years.
 func (c calendar) countUp(longYears, neverPadded bool) bool {
 	// Made-up and seasonal dates stop somewhat short of the ends of months and years.
 	const lateDay, lateMonth, fullMonth = 25, 10, 20
@@ -130,7 +130,7 @@ func (c calendar) followCalendar() bool {
 		return true
 	}
 
-	// The first days of a few months are also the first patches of a few versions.
+	// The first days of a few months look like the first patch numbers of a few versions.
 	unlikePatches := len(c) >= longSeries || days[len(days)-1] > 12
 	crossesMonths := len(c.values(monthOfEra)) > 1
 	return c.areRegular() && crossesMonths && unlikePatches

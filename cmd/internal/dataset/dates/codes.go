@@ -11,7 +11,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cell"
 )
 
-// Versions, part numbers and scores can consist of three numbers that are also a date. This file tells them from dates.
+// Versions, part numbers and scores can consist of three numbers that are also a date. This file distinguishes them from dates.
 
 // maxKept limits the different values that are kept of a column. A century has fewer days.
 const maxKept = 40000
@@ -46,7 +46,8 @@ func (c *codeEvidence) addDate(text string, date *cell.WrittenDate) {
 	}
 }
 
-// addISO examines a time in ISO 8601. That proves nothing, because some of the codes like 2024-1-4 are also like 2024-10-14.
+// addISO examines a time in ISO 8601. Such a value does not prove a date: among codes like 2024-1-4, some look
+// like ISO dates, such as 2024-10-14.
 func (c *codeEvidence) addISO(t time.Time) {
 	if c.explicit || len(c.isoDays) == maxKept {
 		return
@@ -74,7 +75,7 @@ func NamesCodes(name string) bool {
 	return codeName.MatchString(words) && !dateName.MatchString(words)
 }
 
-// LikeCodes reports whether the values of a column with a name are more likely codes than dates, in every order that they allow.
+// LikeCodes reports whether the values of the named column are more likely codes than dates, in every order that they allow.
 func (e *Evidence) LikeCodes(name string) bool {
 	words := wordsOf(name)
 	if e.codes.explicit || e.Count == 0 || dateName.MatchString(words) {
@@ -110,7 +111,7 @@ func (e *Evidence) likeCodesIn(order cell.DateNotation, namedAsCodes bool) bool 
 	return counting || suspectName
 }
 
-// days returns the column's values in an order.
+// days returns the column's values as dates, read in the given order of day, month and year.
 func (c *codeEvidence) days(order cell.DateNotation) calendar {
 	all := map[time.Time]bool{}
 	maps.Copy(all, c.isoDays)

@@ -14,15 +14,15 @@ var orders = [...]cell.DateNotation{cell.DayFirst, cell.MonthFirst, cell.YearFir
 
 // Evidence is what the values of a column show about their notation.
 type Evidence struct {
-	Count   int    // of the dates that are not in ISO 8601
-	Example string // the first of these
+	Count   int    // the number of dates that are not in ISO 8601
+	Example string // the first of these dates
 
-	shown cell.DateNotation // by the first date that shows its own order, such as 5 Jan 2017
+	shown cell.DateNotation // the notation of the first date that shows its own order, such as 5 Jan 2017
 
 	// These fields describe the dates that do not show their order.
 	numeric     int
-	misfits     [cell.YearFirst + 1]int // by order: how many do not exist in it
-	first, last uint64                  // the values of these fields, as sets of bits
+	misfits     [cell.YearFirst + 1]int // for each order, how many dates are invalid in it
+	first, last uint64                  // the values of the dates' first and last fields, as bit sets
 	longYears   bool
 
 	swappable, unswappable int // the dates in ISO 8601 whose day could be a month, and the others
@@ -91,7 +91,7 @@ func (e *Evidence) addISO(t time.Time) {
 // proofsPerTypo is how many dates must speak for an order to outweigh one that speaks against it.
 const proofsPerTypo = 20
 
-// Notation returns the one that the values prove, or else cell.ISOOnly.
+// Notation returns the notation that the values prove, or else cell.ISOOnly.
 func (e *Evidence) Notation() cell.DateNotation {
 	if e.numeric == 0 {
 		return e.shown
@@ -140,15 +140,15 @@ func (e *Evidence) Allows(order cell.DateNotation) bool {
 	return slices.Contains(orders[:], order) && e.misfits[order] == 0
 }
 
-// Swapped reports whether a spreadsheet seems to have converted the dates in the wrong order. It then leaves exactly
-// those as text that do not exist in that order.
+// Swapped reports whether a spreadsheet seems to have converted the dates in the wrong order. It then leaves as
+// text exactly the dates that are invalid in that order.
 func (e *Evidence) Swapped() bool {
 	const beyondChance = 20
 	leftAsText := max(e.misfits[cell.DayFirst], e.misfits[cell.MonthFirst]) == e.Count
 	return leftAsText && e.unswappable == 0 && min(e.swappable, e.Count) >= beyondChance
 }
 
-// Notations returns those of several columns. One that proves none has the order of the others, if they agree.
+// Notations returns the notations of several columns. A column that proves none gets the order of the others, if they agree.
 func Notations(columns []*Evidence) []cell.DateNotation {
 	all := make([]cell.DateNotation, len(columns))
 	var proven []cell.DateNotation

@@ -13,7 +13,7 @@ import (
 
 // Option is what --dates states. The zero value states nothing.
 type Option struct {
-	All      cell.DateNotation // of the columns with dates
+	All      cell.DateNotation // the notation of all columns with dates
 	None     bool              // whether no notation is inferred
 	Periods  bool              // whether the columns with months or quarters are times
 	byColumn map[string]cell.DateNotation

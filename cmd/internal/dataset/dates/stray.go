@@ -2,9 +2,9 @@ package dates
 
 import "slices"
 
-// UsualRange returns the range of some times without the few that are far from all others. Times are in seconds. It sorts them.
+// UsualRange returns the range of the times without the few that are far from all others. Times are in seconds. It sorts them.
 //
-// A time is far if a gap separates it from the others that is longer than their whole range, and than four weeks.
+// A time is far if its gap to the others is longer than both their whole range and four weeks.
 func UsualRange(times []float64) (first, last float64) {
 	const (
 		shortestGap   = 28 * 24 * 60 * 60
@@ -13,7 +13,7 @@ func UsualRange(times []float64) (first, last float64) {
 	)
 	slices.Sort(times)
 	n := len(times)
-	most := max(n/timesPerStray, 1) // at each end
+	most := max(n/timesPerStray, 1) // the most strays at each end
 	if n < 2*most+fewestValues || !hasDistinct(times[most:n-most], fewestValues) {
 		return times[0], times[n-1]
 	}

@@ -5,7 +5,7 @@ import "strings"
 // Escape is how a table writes a quotation mark within a value in quotes.
 type Escape uint8
 
-// The escapes. With the zero value, the text decides.
+// The escapes. With the zero value, the escape is guessed from the text.
 const (
 	Undecided Escape = iota
 	Doubled          // "", as in RFC 4180
@@ -87,7 +87,7 @@ func guessEscape(text string, separator byte) Escape {
 	}
 	switch doubled, backslash := Doubled.check(text, separator), Backslash.check(text, separator); {
 	case backslash > doubled && backslashesEndValues(text, separator):
-		return Undecided // an inch mark in a later row only seems to close such a value
+		return Undecided // a later quotation mark, as for inches, only seems to close such a value
 	case backslash > doubled && (backslash == wellQuoted || closesEscapedValue(text)):
 		return Backslash
 	case doubled > backslash && backslash == strayQuote:

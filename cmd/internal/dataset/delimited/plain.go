@@ -36,8 +36,8 @@ func (t *Table) Split(line string, spare []rowdata.Value) []rowdata.Value {
 	return values[:n]
 }
 
-// fieldEnds returns a bit for each of the first 64 positions of a text that has a separator or is its end.
-// It compares eight bytes at once, and has no branch that depends on them.
+// fieldEnds returns a bit for each of the first 64 positions of a text that has a separator or is its end. It
+// compares eight bytes at once, and has no branch that depends on the data.
 func fieldEnds(text string, separator byte) (ends uint64) {
 	const ones, low, gather = 0x0101010101010101, 0x7f7f7f7f7f7f7f7f, 0x0102040810204080
 	i := 0

@@ -97,7 +97,7 @@ func (r *records) unquote(x *rowdata.Record) error {
 	return nil
 }
 
-// continuation reads the lines that continue a value in quotes, which the line first has left open.
+// continuation reads the lines that continue a quoted value which is still open at the end of first.
 func (r *records) continuation(first string) (more []string, err error) {
 	for size, open := len(first), true; open && size <= rowdata.MaxRecord && !r.literal(first, more); {
 		line, err := r.lines.Read()
@@ -115,7 +115,7 @@ func (r *records) continuation(first string) (more []string, err error) {
 	return more, nil
 }
 
-// literal reports whether the quotation marks in the line first are ordinary characters. They are if tabs divide that line
+// literal reports whether the quotation marks in first are ordinary characters. They are if tabs divide that line
 // and the next one into all columns, because values in TSV need no quotes.
 func (r *records) literal(first string, more []string) bool {
 	return r.separator == '\t' && r.width > 1 && len(more) > 0 && r.areRows(first, more[:1])
@@ -131,7 +131,7 @@ func (r *records) areRows(first string, more []string) bool {
 	return len(r.plain(first)) == r.width
 }
 
-// spills reports whether the fields of joined lines have a line break outside of quotes, or are too many.
+// spills reports whether the fields of joined lines have a line break outside of quotes, or if there are too many fields.
 func (r *records) spills(whole string, fields []string) bool {
 	_, open := r.split(whole, closesStrictly)
 	return open >= 0 || r.width > 0 && len(fields) > r.width

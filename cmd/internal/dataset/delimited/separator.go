@@ -25,7 +25,7 @@ func guessSeparator(r records, start []byte) byte {
 		}
 		share := float64(same) / float64(max(len(all), 1))
 
-		// Texts have blanks, too. So these only count if they fit well, and no other separator does.
+		// Texts have blanks, too, so a blank only counts as a separator if it fits well, and no other separator does.
 		credible := r.separator != ' ' || (top < 0.5 && share > 0.8)
 		if credible && share > top+0.1 {
 			best, top = r.separator, share

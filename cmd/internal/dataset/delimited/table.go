@@ -54,7 +54,7 @@ type Table struct {
 
 	headerEnd int // the last line before the rows, or 0
 
-	below    [][]string // the rows of the header below the names
+	below    [][]string // the further rows of the header, below the names
 	expected [][]string // the rows of below that may come next, because the header has just been repeated
 
 	values    []rowdata.Value // the values of the last row, whose memory the next row reuses
@@ -81,7 +81,7 @@ func Open(lines *textinput.Lines, start []byte, o Options) (*Table, error) {
 	t.lazy = o.Lazy
 	t.takesWhole = o.TakesWhole
 
-	if line, _ := lines.Of(start).Read(); len(line) == 5 && strings.EqualFold(line[:4], "sep=") { // as Excel names the separator
+	if line, _ := lines.Of(start).Read(); len(line) == 5 && strings.EqualFold(line[:4], "sep=") { // the line "sep=;", with which Excel names the separator
 		t.separator, start = line[4], start[min(len(line)+1, len(start)):]
 		if _, err := lines.Read(); err != nil {
 			return nil, err
@@ -96,8 +96,8 @@ func Open(lines *textinput.Lines, start []byte, o Options) (*Table, error) {
 	return t, t.begin(layout.Guess(t.records.sample(start), t.width, o.Hints))
 }
 
-// OpenRecords is like Open for records that are divided already, and have width fields each. first is a copy of the first
-// ones, as rowdata.Source.First returns them.
+// OpenRecords is like Open for records that are divided already, and have width fields each. first is a copy of
+// the first records, as rowdata.Source.First returns them.
 func OpenRecords(source rowdata.Source, first []rowdata.Record, width int, o Options) (*Table, error) {
 	t := newTable(o)
 	t.separator = ','

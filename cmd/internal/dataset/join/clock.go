@@ -9,11 +9,13 @@ const (
 	Lookahead = 63
 )
 
-// Clock is the time that a partition of events has reached. It never goes back. It advances only to a time that two
-// successive records in order have reached, so no single record moves it. The zero value is ready for use.
+// Clock is the time that a partition of events has reached. It never goes back. It advances only to a time that
+// two successive records in order have reached, so no single record moves it. The zero value is ready for use.
+//
+// A record's turn is the time at which it is processed. That is its own time, unless the record is out of order.
 type Clock struct {
 	time    int64
-	last    int64 // The turn of the last record.
+	last    int64 // The turn of the last record; see Event.Clock.
 	records int
 }
 
@@ -38,10 +40,10 @@ func (c *Clock) Agrees(at int64) bool { return at-MaxSkew <= c.now() && c.now() 
 type Event struct {
 	// Time is the record's own time, or the time of its reading if that is much earlier.
 	Time int64
-	// Clock is the time at which it is the record's turn. It differs from Time only if the record is out of order.
+	// Clock is the record's turn: the time at which it is processed. It differs from Time only if the record is out of order.
 	Clock int64
-	// Future says that the record's own time had not come when it was read, and that the time of its reading
-	// is no substitute, because the partition is read with a delay.
+	// Future is set if the record's time was in the future when it was read, and the time of reading cannot replace
+	// it, because the partition is read with a delay.
 	Future bool
 }
 
@@ -53,8 +55,8 @@ func (e Event) Due() int64 {
 	return e.Time
 }
 
-// Bound returns the time that counts for a record that was read at another time. A time in the future counts as the present.
-// The result leaves room for calculations, whatever a producer has written.
+// Bound returns the time to use for a record with the time at that was read at the time read. A time in the future
+// counts as the present. The result leaves room for calculations, whatever a producer has written.
 func Bound(at, read int64) int64 {
 	if at > read+MaxSkew {
 		return read
@@ -62,11 +64,11 @@ func Bound(at, read int64) int64 {
 	return max(at, distantPast/2)
 }
 
-// Place places the partition's next record, which was read at a time. times begins with the record's own time, and continues
-// with those of the next records, up to Lookahead in all. Place reorders them.
+// Place places the partition's next record, which was read at the time read. times begins with the record's own
+// time, and continues with those of the next records, up to Lookahead in all. Place reorders them.
 //
-// Earlier records alone cannot distinguish a wrong time from the end of a pause, or from the start of a producer's backlog.
-// So a record is out of order only if the later ones disagree with it, too.
+// Earlier records alone cannot distinguish a wrong time from the end of a pause, or from the start of a producer's
+// backlog. So a record is out of order only if the later ones disagree with it, too.
 func (c *Clock) Place(times []int64, read int64) Event {
 	own := times[0]
 	at := Bound(own, read)
@@ -81,7 +83,7 @@ func (c *Clock) Place(times []int64, read int64) Event {
 		nearest = median(times[1 : 1+Quorum])
 	}
 
-	// Times in the future are certainly wrong, so they have no say, unless there are hardly any others.
+	// Times in the future are certainly wrong, so they are ignored, unless there are hardly any others.
 	slices.Sort(times)
 	if possible, _ := slices.BinarySearch(times, read+MaxSkew+1); possible >= Quorum-1 {
 		times = times[:possible]

@@ -38,8 +38,8 @@ type Doubt struct {
 	Text string
 }
 
-// doubts lists the kinds that mean wrong labels once they exceed a share of the joined outcomes. Unmatched ones are
-// normal, because each consumer of a group reads the outcomes of the others' events, too.
+// doubts lists the kinds that indicate wrong labels once they exceed a share of the joined outcomes. Unmatched
+// outcomes are normal, because each consumer of a group also reads the outcomes of the other consumers' events.
 var doubts = []struct {
 	kind  Kind
 	share float64

@@ -6,7 +6,7 @@ const maxLead = 10 * minute
 // Action is what the caller of Decide does next.
 type Action uint8
 
-// The actions. After Learn and LeaveOut, it is the next event's turn.
+// The actions. After Learn and LeaveOut, the caller continues with the next event.
 const (
 	Learn    Action = iota // Take the event, and call Label for it.
 	LeaveOut               // Take the event, but do not learn it, because its label is unknown.
@@ -40,12 +40,12 @@ const (
 // Situation is what a decision depends on, besides the event and the outcomes.
 type Situation struct {
 	Now     int64
-	Idle    int64 // When there last was no event. Outcomes may have been written along with the events since.
+	Idle    int64 // When there last was no event to process. Later outcomes may have been written along with their events.
 	Flushed bool  // Whether all events that were taken have their labels.
 	Topics  Topics
 }
 
-// Topics gives the figures that distinguish a silence from a lack of events.
+// Topics gives the counts that distinguish a silence, which is an outage of the outcomes' producers, from a lack of events.
 type Topics interface {
 	// Waiting returns how many of the events that have not been taken are known to have a time in a period.
 	Waiting(from, to int64) int
@@ -106,7 +106,7 @@ func (s *Stream) load(e Event, flushed bool) (d Decision, needed bool) {
 		return Decision{}, false
 	}
 
-	// The clock is no guide for forgetting while events are out of order: more of a backlog may follow.
+	// The clock does not trigger forgetting while events are out of order, because more of a backlog may follow.
 	outdated := s.Len() >= s.capacity && e.Clock >= s.forgetAt && e.Time == e.Clock
 	if outdated || s.Len() >= s.crowded {
 		if !flushed {
@@ -160,7 +160,7 @@ func (s *Stream) judgeAhead(e Event, in Situation) Decision {
 	return Decision{Action: LeaveOut, Reason: errAhead}
 }
 
-// complete reports whether all outcomes up to a time have been added, as far as anything shows.
+// complete reports whether all outcomes up to a time have been added, as far as is known.
 func (s *Stream) complete(to int64, in Situation) bool {
 	fresh := max(in.Idle, in.Now-quiet)
 	for _, p := range s.partitions {

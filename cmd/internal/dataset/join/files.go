@@ -30,7 +30,7 @@ type Files struct {
 	warnings []string
 }
 
-// bytesPerOutcome is the memory for one in a store and its timeline.
+// bytesPerOutcome is the memory that one outcome needs in a store and its timeline.
 const bytesPerOutcome = 50
 
 // ReadFile reads the file with the outcomes. input is how to read the file with the events.
@@ -135,8 +135,8 @@ type eventTable struct {
 	piped    bool     // Whether there may be silences that no survey could find.
 }
 
-// Completer returns the function that labels the rows of one table of events, which is in some files. input is how to read
-// them. With labeled, a table whose first row has a label stays as it is.
+// Completer returns the function that labels the rows of one table of events, which is in the given files. input
+// is how to read them. With labeled, a table whose first row has a label stays as it is.
 func (f *Files) Completer(ctx context.Context, files []string, input dataset.Options, labeled bool) dataset.Completer {
 	var events eventTable
 	switch {
@@ -158,7 +158,7 @@ func (f *Files) Completer(ctx context.Context, files []string, input dataset.Opt
 	}
 }
 
-// begin is Completer, given the table's first row.
+// begin does the work of Completer, given the table's first row.
 func (f *Files) begin(rows *dataset.Reader, first dataset.Row, events eventTable, labeled bool) (dataset.Completer, error) {
 	o := f.options
 	if labeled && valueIn(rows, first, o.Label) != nil {
@@ -179,8 +179,8 @@ func (f *Files) begin(rows *dataset.Reader, first dataset.Row, events eventTable
 	return func(rows *dataset.Reader, row *dataset.Row) error { return f.complete(rows, row, events) }, err
 }
 
-// complete labels an event. One without an id or a time gets no label. Neither does one that the outcomes do not cover,
-// even if it has an outcome, which would inflate their share.
+// complete labels an event. An event without an id or a time gets no label. Neither does an event in a period that
+// the outcomes do not cover, even if it has an outcome, because that would inflate the share of events with outcomes.
 func (f *Files) complete(rows *dataset.Reader, row *dataset.Row, events eventTable) error {
 	o := f.options
 	f.events++

@@ -55,8 +55,8 @@ func ParsePair(text string) Pair {
 	return Pair{event, cmp.Or(outcome, event)}
 }
 
-// Window returns the first and the last time of an event's outcome. One counts shortly before its event, too, because
-// producers' clocks differ: for a tenth of the window, but from 5 to 60 seconds.
+// Window returns the first and the last time at which an outcome counts for an event. The window opens shortly
+// before the event, because producers' clocks differ: by a tenth of its length, but by 5 to 60 seconds.
 func (o Options) Window(event int64) (from, to int64) {
 	early := min(max(o.Within/10, 5*time.Second), time.Minute)
 	return event - early.Milliseconds(), event + o.Within.Milliseconds()
@@ -68,7 +68,7 @@ func (o Options) windowLength() int64 {
 	return to - from
 }
 
-// Summary describes a join that has read outcomes with some different ids, and found one for some events.
+// Summary describes a join, given how many different ids the outcomes had, and how many events got an outcome.
 func (o Options) Summary(ids, joined int) string {
 	return fmt.Sprintf("%s events had an outcome in %s; %s other outcomes were late or had no event",
 		display.Count(joined), o.Outcomes, display.Count(max(ids-joined, 0)))

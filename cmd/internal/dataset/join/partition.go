@@ -15,8 +15,8 @@ const (
 type Progress struct {
 	More    bool  // Whether there may be records that have not been added.
 	Open    bool  // Whether an open transaction hides further records.
-	Cut     bool  // Whether retention has deleted records since those that were added. It is set once for each cut.
-	Fetched int64 // When the fetch began that has shown this.
+	Cut     bool  // Whether retention has deleted records that were not added yet. Each such deletion is reported only once.
+	Fetched int64 // When the fetch that showed this progress began.
 }
 
 // partition is what a Stream knows about a partition of the outcomes.
@@ -29,16 +29,16 @@ type partition struct {
 	peak  int64 // The latest time that two successive records have reached.
 	last  int64 // The time of the last record.
 
-	// Retention deletes the start of each partition on its own. While undated is set, the time of that cut is unknown.
+	// Retention deletes the start of each partition separately. While undated is set, the time of that cut is unknown.
 	undated bool
-	first   []int64 // The times of the first records after the cut.
+	first   []int64 // The times of the first records after the deleted ones.
 
 	live     bool    // Whether the end has been reached, so that further records have just arrived.
-	arrivals []int64 // The times of the latest records that have arrived without a quiet time between them.
+	arrivals []int64 // The times of the latest records that have arrived without a pause of quiet between them.
 	arrived  int64   // When the last of these arrived.
 }
 
-// tick advances the clock over a record, and returns by how much earlier records have overtaken it.
+// tick advances the clock over a record, and returns how far its time is behind that of earlier records.
 func (p *partition) tick(at int64) (delay int64) {
 	p.block = append(p.block, at)
 	if len(p.block) == Lookahead {
@@ -52,7 +52,7 @@ func (p *partition) tick(at int64) (delay int64) {
 	return p.peak - at
 }
 
-// arrive notes that a record with a time has just arrived.
+// arrive notes that a record with the time at has just arrived.
 func (p *partition) arrive(at, now int64) {
 	switch {
 	case now-p.arrived > quiet:
@@ -93,7 +93,7 @@ func (p *partition) complete(to, fresh int64) bool {
 	return p.Fetched > to+transit
 }
 
-// disorder has the two longest delays of outcomes. The second one counts, so that no single record decides.
+// disorder has the two longest delays of outcomes. The second longest is used, so that no single record decides.
 type disorder struct{ first, second int64 }
 
 func (d *disorder) add(delay int64) {

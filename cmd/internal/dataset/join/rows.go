@@ -11,7 +11,7 @@ import (
 
 // This file reads ids and labels from rows, and writes labels into them.
 
-// ParseOutcome returns the outcome in a row, which has happened at a time.
+// ParseOutcome returns the outcome in a row. at is the outcome's time.
 func (o Options) ParseOutcome(rows *dataset.Reader, row dataset.Row, at int64) (Outcome, error) {
 	id, found := text(rows, row, o.On.Outcome)
 	if !found {

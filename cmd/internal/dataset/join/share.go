@@ -2,7 +2,7 @@ package join
 
 import "fmt"
 
-// share follows the share of events that have an outcome.
+// share tracks the share of events that have an outcome.
 type share struct {
 	usual  sample // The events so far. Older ones weigh less.
 	latest sample // The events that have not been compared with usual yet.

@@ -19,7 +19,7 @@ func (s *Stream) judgeSilence(window period, in Situation) Decision {
 		}
 		return d
 	case in.Now-s.resumed < quiet:
-		// A producer that returns does not reach all partitions at once, and may send its backlog after new outcomes.
+		// A producer that recovers does not reach all partitions at once, and may send its backlog after new outcomes.
 		return Decision{Action: Wait}
 	case found:
 		s.silence = silence
@@ -48,7 +48,7 @@ func (s *Stream) findSilence(window period, in Situation) (silence period, found
 	return noPeriod, false
 }
 
-// expectedIn returns how many outcomes the events should have had whose windows are within the gap after a run.
+// expectedIn returns how many outcomes are expected for the events whose windows lie within the gap after a run.
 func (s *Stream) expectedIn(r *run, gap period, in Situation) float64 {
 	// Counting visits all waiting events, so a count serves for several decisions.
 	const uses = 256
@@ -77,7 +77,7 @@ func (s *Stream) countNeeded(window period, now int64) (d Decision, needed bool)
 	t := s.timeline
 	for i := t.find(window.from); i < len(t.runs) && t.runs[i].to < window.to; i++ {
 		r := &t.runs[i]
-		// Where outcomes are rare, a gap follows nearly each of them, and asking about all would be slow.
+		// Where outcomes are rare, a gap follows nearly every outcome, and asking about all gaps would be slow.
 		worthAsking := r.outcomes >= silentOutcomes || r.to < s.began
 		if !worthAsking || now < r.test.askAgain {
 			continue
@@ -105,7 +105,7 @@ func (s *Stream) SetOffsets(sums [3]int64) {
 
 // eventsWithin returns the times of the events whose windows are within a gap.
 func (s *Stream) eventsWithin(gap period) period {
-	// Nothing is known about the outcomes before the horizon, and those that retention has deleted are no silence.
+	// Nothing is known about the outcomes before the horizon, and those that retention has deleted do not count as a silence.
 	from := max(gap.from, s.horizon, s.retained())
 	opens, closes := s.Window(0)
 	return period{from - opens, gap.to - closes}

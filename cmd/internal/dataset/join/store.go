@@ -9,8 +9,9 @@ import (
 
 // store has the outcomes that events may still need, and counts what becomes of them.
 //
-// An id is in single or in several, never in both. Each outcome that was added is in the counts of all exactly once,
-// under its present kind, even after it has been forgotten. Once that kind is unlikely to change, it is in settled, too.
+// An id is in the map single or in the map several, never in both. Each outcome that was added is counted in the
+// field all exactly once, under its present kind, even after it has been forgotten. Once that kind is unlikely to
+// change, it is also counted in settled.
 type store struct {
 	seed    maphash.Seed
 	single  map[uint64]entry   // Most ids have one outcome, which needs no slice. The keys are hashes of ids.
@@ -135,7 +136,7 @@ func (s *store) matchIn(list []entry, window period) (label string, joined bool)
 		after = after[1:]
 	}
 
-	// Both loops end where another event has been before, so that a frequent id does not take quadratic time.
+	// Both loops stop at the entries that another event has already visited, so that a frequent id does not take quadratic time.
 	event := labeledEvent{window, joined}
 	for i := range slices.Backward(before) {
 		if !s.raise(&before[i], event.kindOf(before[i].at())) {
@@ -179,7 +180,8 @@ func (s *store) entries(yield func(entry) bool) {
 	}
 }
 
-// settle settles the outcomes that the events have passed. An unmatched one first waits for an event that was sent late.
+// settle makes the kinds final for the outcomes that the events have passed. An unmatched outcome first waits for
+// an event that was sent late.
 func (s *store) settle(passed int64) {
 	const patience = 10 * minute
 	settle := func(e *entry) (changed bool) {
@@ -230,7 +232,7 @@ func (s *store) forget(before int64) {
 	}
 }
 
-// reset removes all outcomes. Those from a time on also leave the counts, because they will be added again.
+// reset removes all outcomes. The outcomes from the time again on also leave the counts, because they will be added again.
 func (s *store) reset(again int64) {
 	s.forget(again)
 	for e := range s.entries {

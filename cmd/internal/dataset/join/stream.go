@@ -7,12 +7,12 @@ import (
 // Capacity is the number of outcomes up to which a consumer reads ahead of the windows.
 const Capacity = 700_000
 
-// Stream joins the events of a topic with the outcomes of another one. Events wait in their topic until their windows have
-// closed. The caller asks Decide about the next event, does what the decision says, and asks again.
+// Stream joins the events of a topic with the outcomes of another one. Events wait in their topic until their
+// windows have closed. The caller asks Decide about the next event, does what the decision says, and asks again.
 //
-// Every outcome that has been added since Restart is in the store, unless it is from before the horizon. An event is labeled
-// only if its window is after the horizon, after all cuts of retention, outside of silences, and complete in every partition.
-// Outcomes are forgotten only while no event is between Decide and Label.
+// Every outcome that has been added since Restart is in the store, unless it is from before the horizon. An event is
+// labeled only if its window is after the horizon, after all records that retention has deleted, outside of
+// silences, and complete in every partition. Outcomes are forgotten only while no event is between Decide and Label.
 //
 // A Stream is not safe for concurrent use.
 type Stream struct {
@@ -24,9 +24,9 @@ type Stream struct {
 	share      share
 
 	horizon  int64    // Earlier outcomes have been forgotten, or were never read.
-	cut      int64    // The latest time at which a partition begins that retention has cut.
-	disorder disorder // By how much deleted outcomes may have been later than a cut.
-	began    int64    // The turn of the first event.
+	cut      int64    // The latest time up to which retention has deleted records in any partition.
+	disorder disorder // By how much the times of deleted outcomes may be later than cut.
+	began    int64    // The turn of the first event; see Event.Clock.
 	counting *gapTest // The test that waits for SetOffsets.
 	silence  period   // The latest silence that has ended.
 	silent   bool     // Whether the last decision about silence has held an event back.
@@ -37,7 +37,7 @@ type Stream struct {
 
 	reached     int64 // The start of the window of the last event in order that was passed.
 	closed      int64 // The latest end of a window that was passed.
-	countedFrom int64 // Earlier outcomes are not counted, because they were before, or belong to an earlier consumer.
+	countedFrom int64 // Earlier outcomes are not counted, because they were counted before, or belong to an earlier consumer.
 	// recent has the latest labeled events in two generations, to classify the outcomes that come after them.
 	recent [2]map[uint64]labeledEvent
 }
@@ -45,13 +45,14 @@ type Stream struct {
 // noPeriod overlaps no window.
 var noPeriod = period{distantFuture, distantPast}
 
-// NewStream returns a stream that reads ahead until it has a number of outcomes. It exceeds that number if a window does.
+// NewStream returns a stream that reads ahead until it has capacity outcomes, or more if a single window has more.
 func NewStream(o Options, capacity int) *Stream {
 	return &Stream{Options: o, capacity: capacity, outcomes: newStore(), horizon: distantFuture, closed: distantPast}
 }
 
-// Horizons returns the times from which on outcomes may be kept while it is an event's turn, the earliest first. The earliest
-// one that adds at most limit outcomes to those of the last one is best, because it serves most events that are out of order.
+// Horizons returns the possible starting times for the outcomes that are kept while an event is processed, the
+// earliest first. The best is the earliest one that adds at most limit outcomes to those of the last one, because
+// it serves the most events that are out of order.
 func (s *Stream) Horizons(e Event) (times []int64, limit int) {
 	from, _ := s.Window(e.Clock)
 	needed := from - s.Within.Milliseconds()/8
@@ -106,7 +107,7 @@ func (s *Stream) SetProgress(number int, progress Progress) {
 	}
 }
 
-// dateCut concludes from a partition's first records up to when retention has deleted its outcomes.
+// dateCut infers from a partition's first records up to which time retention has deleted its outcomes.
 func (s *Stream) dateCut(p *partition) {
 	p.undated = false
 	switch {
@@ -230,13 +231,14 @@ func (s *Stream) window(event int64) period {
 // Len returns the number of outcomes in memory.
 func (s *Stream) Len() int { return s.outcomes.size }
 
-// Settle concludes the kinds of the outcomes that the events have passed, given the time of the next event. It visits all outcomes.
+// Settle finalizes the kinds of the outcomes that the events have passed, given the time of the next event. It
+// visits all outcomes.
 func (s *Stream) Settle(next int64) { s.outcomes.settle(s.window(next).from) }
 
-// Settled counts the outcomes whose kinds are concluded. An event that is far out of order can still change one.
+// Settled counts the outcomes whose kinds are final. An event that is far out of order can still change one.
 func (s *Stream) Settled() Counts { return s.outcomes.settled }
 
-// Counts counts all outcomes. Those whose events have not had their turn are unmatched.
+// Counts counts all outcomes. Those whose events have not been processed yet are unmatched.
 func (s *Stream) Counts() Counts { return s.outcomes.all }
 
 // Collapse returns a warning if the share of events with an outcome has collapsed since the last call, and otherwise "".
@@ -249,7 +251,7 @@ func (s *Stream) Collapse() string {
 	return warning
 }
 
-// forget removes the outcomes that are too old to be kept during an event's turn.
+// forget removes the outcomes that are too old to be kept while an event is processed.
 func (s *Stream) forget(e Event) {
 	horizons, limit := s.Horizons(e)
 	needed := horizons[len(horizons)-1]

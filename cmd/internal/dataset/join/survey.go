@@ -48,13 +48,13 @@ func (f *Files) survey(ctx context.Context, events []string, input dataset.Optio
 		}
 	}
 
-	// A test may lie wholly in a silence, so the share of the learned events counts for it, too.
+	// A test file may lie wholly in a silence, so the share from the training files applies to it, too.
 	f.share = max(f.share, float64(joined)/float64(max(all, 1)))
 	silences, _ := gaps.silences(f.share)
 	return silences
 }
 
-// rereadable reports whether none of some names is that of a pipe.
+// rereadable reports whether all named files can be read twice, which pipes cannot.
 func rereadable(names ...string) bool {
 	for _, name := range names {
 		info, err := os.Stat(name)

@@ -10,7 +10,7 @@ const (
 	// silentOutcomes is how many outcomes the events in a gap must be expected to have for the gap to be a silence. By chance,
 	// that happens to two gaps in a billion.
 	silentOutcomes = 20
-	// Quorum is the least number of records from which a time is concluded, so that no single one decides.
+	// Quorum is the least number of records from which a time is inferred, so that no single one decides.
 	Quorum = 3
 )
 
@@ -81,7 +81,7 @@ func timelineOf(s *store, window int64) *timeline {
 	return t
 }
 
-// find returns the index of the last run that has begun at a time.
+// find returns the index of the last run that begins at or before the given time.
 func (t *timeline) find(at int64) int {
 	return sort.Search(len(t.runs)-1, func(i int) bool { return t.runs[i+1].from > at })
 }

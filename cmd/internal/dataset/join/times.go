@@ -70,7 +70,7 @@ func examine(ctx context.Context, files []string, input dataset.Options, column 
 	}
 	defer t.Close()
 
-	const enough = 10000 // rows to see that no notation is needed
+	const enough = 10000 // rows that suffice to show that no notation is needed
 	rows := 0
 	for row, err := range t.All {
 		if err != nil || rows == enough && !e.NeedsOrder() {

@@ -14,7 +14,7 @@ import (
 // no single field decides that. So this file adds up the evidence for a header, in bits. Each bit halves the chance that a
 // row of data would look like the first row.
 
-// convincingBits is the evidence that makes a header of a row.
+// convincingBits is the evidence from which a row is taken for a header.
 const convincingBits = 2.5
 
 // weighsAsHeader reports whether fields with a gap are more likely names than values.

@@ -30,7 +30,7 @@ type Doubt struct {
 	Text   string
 }
 
-// Hints are what the user and the model say about a table. The zero value is that nothing is known.
+// Hints are what the user and the model say about a table. The zero value means that nothing is known.
 type Hints struct {
 	Names  []string // probable names of columns; an empty one stands for an unknown label
 	Label  string   // the name that the user has given for the label's column; may be empty
@@ -46,8 +46,8 @@ type Hints struct {
 
 // Guess returns the layout of a table from its first records, most of which have width fields.
 //
-// A line that is a header by weak evidence alone stays a row if one of h.Keys is a name such as column2, which exists only
-// without a header. A stored model that has learned the table so then gets the same keys again.
+// A line that is a header by weak evidence alone stays a row if one of h.Keys is a name such as column2, which exists
+// only without a header. A stored model that has learned the table without a header then gets the same keys again.
 func Guess(all []rowdata.Record, width int, h Hints) Layout {
 	l := guessOnce(all, width, h)
 	if l.Header == 0 {
@@ -96,7 +96,7 @@ func guessOnce(all []rowdata.Record, width int, h Hints) Layout {
 	}
 	l.Header, l.Width = 1, len(first)
 
-	// The weather agency of Japan has stations above quantities. Either row can name the columns.
+	// Files of Japan's weather agency have a row of stations above a row of quantities. Either row can name the columns.
 	hasKnown := func(x rowdata.Record) bool { return hasKnownName(x.Fields, rows[further:], h.Names) }
 	if i := slices.IndexFunc(all[:1+further], hasKnown); i > 0 && !l.RowNames {
 		l.Skipped += i
@@ -141,7 +141,7 @@ func describesLogger(all []rowdata.Record, h Hints) bool {
 	return !hasKnownName(first, all[1:], h.Names) && !knownByPosition(first, h.Names)
 }
 
-// namesGroups reports whether the row first names groups of columns, and the row second the columns themselves.
+// namesGroups reports whether first names groups of columns, and second the columns themselves.
 func namesGroups(first, second []string, rows []rowdata.Record, known []string) bool {
 	if len(first) != len(second) || slices.Equal(first, second) || !areUnits(second, rows) {
 		return false

@@ -93,7 +93,7 @@ type contrast struct {
 	captions   []string // texts above numbers or times
 	newTexts   int      // texts above other texts
 	questions  int      // the newTexts that are questions above a few categories
-	lacksKey   bool     // whether the other rows have an id or a time
+	lacksKey   bool     // whether the row lacks an id or a time that the other rows have
 	namesTimes bool     // whether the row is complete, with a caption above times
 }
 
@@ -142,7 +142,7 @@ func isQuestion(text string) bool {
 	return strings.HasSuffix(text, "?") || strings.HasSuffix(text, "？")
 }
 
-// count returns for how many of the column's distinct values has is true.
+// count returns the number of the column's distinct values for which has is true.
 func (p profile) count(has func(string) bool) (n int) {
 	for value := range p.seen {
 		if has(value) {

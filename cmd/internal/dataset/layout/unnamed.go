@@ -85,8 +85,8 @@ func leavesUnnamed(fields []string, rows []rowdata.Record) bool {
 	return (aboveIndex || textAboveNumbers || onlyTexts) && areNumbering(alike, fields)
 }
 
-// areNumbering reports whether the fields in some, if there are any, are integers that number the columns. All integers
-// among fields must then ascend.
+// areNumbering reports whether the fields in the subset some, if there are any, are integers that number the
+// columns. All integers among fields must then ascend.
 func areNumbering(some, fields []string) bool {
 	if len(some) == 0 {
 		return true

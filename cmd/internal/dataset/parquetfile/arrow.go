@@ -13,10 +13,10 @@ type arrowType struct {
 	zone        string  // the time zone of a timestamp
 	perSecond   float64 // how many units of a duration make a second; 0 for other types
 	categorical bool    // the column has a dictionary, like a category of pandas
-	frequency   string  // of the periods of pandas, such as M or Q-DEC
+	frequency   string  // the frequency of pandas' periods, such as M or Q-DEC
 }
 
-// Positions of fields in tables, and values, from Message.fbs and Schema.fbs of Apache Arrow.
+// Field indexes and enum values from Message.fbs and Schema.fbs of Apache Arrow.
 const (
 	messageHeader                         = 2
 	schemaFields                          = 1
@@ -39,7 +39,7 @@ func arrowTypes(schema string, n int) (types []arrowType) {
 	if len(b) < 8 {
 		return nil
 	}
-	if binary.LittleEndian.Uint32(b) == math.MaxUint32 { // newer writers put this before the length
+	if binary.LittleEndian.Uint32(b) == math.MaxUint32 { // newer writers put a continuation marker before the length
 		b = b[4:]
 	}
 	f := flatbuffer(b[4:])
@@ -103,7 +103,7 @@ func (f flatbuffer) uint32(at int) int { return int(binary.LittleEndian.Uint32(f
 // follow returns what an offset points to.
 func (f flatbuffer) follow(at int) int { return at + f.uint32(at) }
 
-// member returns the field of a table with an index, or 0 if it is absent.
+// member returns the position of a table's field with the given index, or 0 if it is absent.
 func (f flatbuffer) member(table, index int) int {
 	vtable := table - int(int32(f.uint32(table)))
 	if entry := 4 + 2*index; entry < f.uint16(vtable) && f.uint16(vtable+entry) != 0 {

@@ -8,8 +8,8 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/dataset/rowdata"
 )
 
-// This file finds the lists of a Parquet file that are too long in its pages. Counting their elements needs no further
-// memory, whereas naming as many as the limit allows takes about 200 MB.
+// This file examines the pages of a Parquet file for lists that are too long. Counting their elements needs no
+// further memory, whereas naming as many as the limit allows takes about 200 MB.
 
 // checkedChunk is the chunk of a plain list. Reading it fails at a page with a row of too many columns.
 type checkedChunk struct {

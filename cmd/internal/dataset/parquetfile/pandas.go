@@ -38,8 +38,9 @@ var (
 	}
 )
 
-// periodStart returns the function that finds the start of a period with a frequency, or nil if that is unknown. pandas
-// numbers periods from 1970, whatever multiple the frequency has. After a hyphen, that names the end of a year or a week.
+// periodStart returns the function that finds the start of a period with a frequency, or nil if that is unknown.
+// pandas numbers periods from 1970, whatever multiple the frequency has. The part of the frequency after a hyphen
+// names the end of a year or a week.
 func periodStart(frequency string) func(ordinal int64) time.Time {
 	unit, end, _ := strings.Cut(strings.TrimLeft(frequency, "0123456789"), "-")
 	after := func(months, days int64) time.Time { return time.Unix(0, 0).UTC().AddDate(0, int(months), int(days)) }

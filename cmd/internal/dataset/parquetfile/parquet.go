@@ -62,7 +62,7 @@ type leaf struct {
 	nesting
 	chunk   chunk
 	convert converter // nil if the column is skipped
-	id      int32     // the column of its values, unless they are in a list or a map
+	id      int32     // the column of the leaf's values, unless they are in a list or a map
 
 	elements []int32 // the columns of the first elements of a list that is in no other list or map
 }

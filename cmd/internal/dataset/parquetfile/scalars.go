@@ -93,7 +93,7 @@ func physical(v parquet.Value) (scalar, bool) {
 		return text(strconv.FormatBool(v.Boolean()))
 	case parquet.Double:
 		return number(v.Double())
-	case parquet.Float: // 0.1 stays 0.1
+	case parquet.Float: // converted by its shortest decimal form, so that 0.1 stays 0.1
 		x, _ := strconv.ParseFloat(strconv.FormatFloat(float64(v.Float()), 'g', -1, 32), 64)
 		return number(x)
 	}

@@ -6,8 +6,8 @@ import "github.com/jubatus/jubatus-go/internal/cell"
 type Marks struct {
 	cell.Spelling
 
-	// OnNA, unless it is nil, gets the name of each column in which NA is taken for a missing value. That is also North America and
-	// Namibia, and a row does not show what it has lost. OnNA may be called concurrently.
+	// OnNA, unless it is nil, gets the name of each column in which NA is taken for a missing value. NA also means
+	// North America and Namibia, and the row no longer shows that a value was dropped. OnNA may be called concurrently.
 	OnNA func(column string)
 }
 

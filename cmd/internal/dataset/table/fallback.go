@@ -8,14 +8,14 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/dataset"
 )
 
-// OpenAccepted is like OpenAll, but also fails if accept returns an error for the table. If the input is refused and
-// o.Fallback has found texts in it, it is read again as these, and accept may be called a second time.
+// OpenAccepted is like OpenAll, but also fails if accept returns an error for the table. If the input is refused
+// and o.Fallback has found texts in it, it is read again as texts, and accept may be called a second time.
 func OpenAccepted(ctx context.Context, names []string, stdin io.Reader, o dataset.Options, first Ahead, progress Progress, accept func(*Table) error) (*Table, error) {
 	t := newTable(ctx, names)
 	err := t.open(names, stdin, o, first, progress)
 	format := o.Fallback.Format()
 
-	// The rows before a malformed line of a pipe would be used, but the command would fail after them.
+	// A malformed line in a pipe counts as a refusal: the rows before it would be used, but the command would then fail.
 	malformed := t.Stopped != nil && !errors.Is(t.Stopped, ErrInterrupted)
 	if err == nil && malformed && format == dataset.Lines {
 		err = t.Stopped

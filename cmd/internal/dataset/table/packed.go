@@ -96,10 +96,10 @@ func (r packedRows) All(yield func(int, dataset.Row) bool) {
 	}
 }
 
-const touched = 16 // rows
+const touched = 16 // rows that touch loads at once
 
-// touch loads the start of some rows into the processor's cache. Shuffled rows are far from each other,
-// and it can wait for many at once. The result only keeps the compiler from removing the loads.
+// touch prefetches the start of several rows into the processor's cache. Shuffled rows are far from each other,
+// and the processor can wait for many at once. The result only keeps the compiler from removing the loads.
 //
 //go:noinline
 func (r packedRows) touch() (sum byte) {
@@ -113,8 +113,8 @@ func (r packedRows) touch() (sum byte) {
 	return sum
 }
 
-// Sample yields n rows like All: one from each of n equal parts, at a place that no period in the
-// rows can follow. The choice is always the same.
+// Sample yields n rows like All: one from each of n equal parts, at an irregular place, so that a period in the
+// rows does not bias it. The choice is reproducible.
 func (r packedRows) Sample(n int) iter.Seq2[int, dataset.Row] {
 	if n >= len(r) {
 		return r.All
@@ -153,7 +153,7 @@ func (r packedRows) Column(id int) iter.Seq2[int, *dataset.Value] {
 	}
 }
 
-// Shuffle puts the rows in a random order, always the same.
+// Shuffle puts the rows in a random but reproducible order.
 func (r packedRows) Shuffle() {
 	rand.New(rand.NewPCG(1, 2)).Shuffle(len(r), func(i, j int) { r[i], r[j] = r[j], r[i] })
 }

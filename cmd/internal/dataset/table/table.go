@@ -21,14 +21,14 @@ type Table struct {
 	*dataset.Reader
 	io.Closer
 	Name    string
-	ctx     context.Context // ends the rows
-	size    int64           // of the file in bytes; 0 if it is not known
+	ctx     context.Context // its end stops the reading
+	size    int64           // the size of the file in bytes; 0 if it is not known
 	First   packedRows
 	Whole   bool            // whether First has all rows
 	HeldOut bool            // whether the rows were the last ones of another table
 	Paused  bool            // whether First may be short, because a pipe has not delivered more
 	Endless bool            // whether First is just one batch of a topic, which shows nothing about later rows
-	values  []dataset.Value // memory for those of a plain row
+	values  []dataset.Value // a reused buffer for the values of a plain row
 	left    int             // rows of First that All has not yielded yet
 
 	// Stopped is why the rows have ended early: ErrInterrupted, or an error in a pipe, whose earlier
@@ -68,7 +68,7 @@ func Open(ctx context.Context, name string, stdin io.Reader, o dataset.Options, 
 	return OpenAll(ctx, []string{name}, stdin, o, first, progress)
 }
 
-// NameOf returns the name of the table in some files, for messages.
+// NameOf returns the name of the table in the given files, for messages.
 func NameOf(files []string) string {
 	if len(files) == 1 {
 		return files[0]
@@ -76,7 +76,7 @@ func NameOf(files []string) string {
 	return fmt.Sprintf("%s and %d more", files[0], len(files)-1)
 }
 
-// OpenAll is like Open for several names, which are one table. Only a single one can be stdin.
+// OpenAll is like Open for several names, which are one table. Standard input can only be named alone.
 func OpenAll(ctx context.Context, names []string, stdin io.Reader, o dataset.Options, first Ahead, progress Progress) (*Table, error) {
 	return OpenAccepted(ctx, names, stdin, o, first, progress, func(*Table) error { return nil })
 }
@@ -124,7 +124,6 @@ func (t *Table) openFiles(names []string, o dataset.Options) error {
 	return nil
 }
 
-// openParts starts to read several files.
 func (t *Table) openParts(parts []dataset.Part, o dataset.Options) error {
 	reader, closer, err := dataset.OpenAll(t.ctx, parts, o)
 	if err == nil {
@@ -221,10 +220,10 @@ func (t *Table) ReadAhead() error {
 	return t.load(Ahead{Bytes: Memory, Sampled: true}, func(int) {})
 }
 
-// furtherRows returns for how many more rows First gets room, given the bytes that are used and their limit. Touching and
-// copying a long list takes a quarter of the time of loading, so a large file gets all room at once, with a tenth to spare.
+// furtherRows returns how many more rows to allocate in First, given the bytes that are used and their limit. Growing a
+// long list takes a quarter of the time of loading, so a large file gets its whole capacity at once, with a tenth to spare.
 func (t *Table) furtherRows(used, limit int) int {
-	const typical = 1 << 14 // the rows from which on the others can be estimated
+	const typical = 1 << 14 // from this many rows, the total can be estimated
 	rows := len(t.First)
 	if rows < typical || t.size == 0 || t.Offset() == 0 {
 		return rows
@@ -233,7 +232,7 @@ func (t *Table) furtherRows(used, limit int) int {
 	return max(expected+expected/10-rows, rows/4)
 }
 
-// within returns how many bytes the rows may have if all tables together have some room.
+// within returns how many bytes these rows may take if all tables together have room bytes.
 func (a Ahead) within(room int) int {
 	if a.Beside {
 		room /= 2
@@ -241,7 +240,7 @@ func (a Ahead) within(room int) int {
 	return min(a.Bytes, room)
 }
 
-// cost returns how many of the bytes a row takes.
+// cost returns how many bytes a row counts for against the limit.
 func (a Ahead) cost(t *Table, row dataset.Row, packed packedRow) int {
 	if a.Sampled && !t.Format().Sparse() {
 		return packedLen + len(packed.text)
@@ -278,8 +277,8 @@ func (t *Table) Explain(err error) error {
 	return errors.Join(err, t.Stopped)
 }
 
-// All yields every row. It can be called again only if the whole table is in memory. After an interruption of load, they
-// are those that it has read. The Values of a row are valid until the next one.
+// All yields every row. It can be called again only if the whole table is in memory. If loading was interrupted,
+// it yields the rows that were read until then. The Values of a row are valid until the next one.
 func (t *Table) All(yield func(dataset.Row, error) bool) {
 	for i, row := range t.First.All {
 		if t.Stopped == nil && t.ctx.Err() != nil {
@@ -325,8 +324,8 @@ func (t *Table) Estimate() int {
 	}
 }
 
-// HoldOut removes a share of the rows at the end, of which there must be two, and returns them as another
-// table. Both have at least one.
+// HoldOut removes a share of the rows at the end, and returns them as another table. The table must have at least
+// two rows, and both tables get at least one.
 func (t *Table) HoldOut(share float64) *Table {
 	n := int(float64(len(t.First))*share + 0.5)
 	cut := len(t.First) - min(max(n, 1), len(t.First)-1)

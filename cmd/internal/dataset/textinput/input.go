@@ -20,7 +20,7 @@ import (
 type Input struct {
 	io.Reader
 	ctx    context.Context
-	pipe   *os.File // the Reader if it is a pipe or a terminal; otherwise nil
+	pipe   *os.File // the underlying file if it is a pipe or a terminal; otherwise nil
 	offset int64
 
 	ended     bool

@@ -30,7 +30,7 @@ type Lines struct {
 	again  []string        // lines to read once more, the next one last
 	block  strings.Builder // has the latest lines, which saves an allocation for each
 
-	undecoded *bufio.Reader // the source of text, once Decode has been called; otherwise nil
+	undecoded *bufio.Reader // the reader from which text decodes, once Decode has been called; otherwise nil
 
 	// Eager is set if the sample needs only one line, and no pause. A program may await the answer to a text before it writes
 	// another one to the pipe.
@@ -106,7 +106,7 @@ func (l *Lines) peek(some int) ([]byte, error) {
 			return start, nil
 		}
 
-		hasJSONLine := breaks > 0 && start[0] == '{' // which shows the format by itself
+		hasJSONLine := breaks > 0 && start[0] == '{' // a line of JSON is enough to show the format
 		enough := breaks >= some || hasJSONLine
 		if enough && end.IsZero() {
 			end = time.Now().Add(samplePause)

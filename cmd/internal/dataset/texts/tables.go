@@ -7,12 +7,12 @@ import (
 	"strings"
 )
 
-// This file tells lines of text from the rows of a table. It errs toward tables, because a malformed table must
-// remain an error.
+// This file distinguishes lines of text from the rows of a table. It errs toward tables, because a malformed table
+// must remain an error.
 
 // Known is what a table would have if it were meant for a model.
 type Known struct {
-	Names  []string // of the columns
+	Names  []string // the names of the model's columns
 	Labels []string
 }
 
@@ -98,7 +98,7 @@ func fieldsOf(line string) []string {
 	return fields
 }
 
-// isNumber reports whether a field is a number. Words such as "infinity" are none.
+// isNumber reports whether a field is a number. Words such as "infinity" are not numbers.
 func isNumber(field string) bool {
 	_, err := strconv.ParseFloat(field, 64)
 	return err == nil && strings.ContainsAny(field, "0123456789")

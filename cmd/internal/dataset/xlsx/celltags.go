@@ -18,7 +18,7 @@ import (
 // cellTag is a cell as the XML of a sheet has it. The rows that excelize streams are not used, because they lack a cell's
 // type and style, and silently omit the cells that excelize cannot read.
 type cellTag struct {
-	row, column    int // from 1
+	row, column    int // both count from 1
 	typ            string
 	style          int
 	formula, value bool   // whether the cell has a formula, and a stored value
@@ -93,7 +93,7 @@ func attribute(e xml.StartElement, name string) string {
 	return ""
 }
 
-// whole returns the number in an attribute, or 0 if that is absent or empty.
+// whole returns the integer in an attribute, or 0 if the attribute is absent or empty.
 func whole(e xml.StartElement, name string) (int, error) {
 	text := attribute(e, name)
 	if text == "" {

@@ -4,9 +4,9 @@ package xlsx
 type result uint8
 
 const (
-	stored     result = iota // also of a cell without a formula
-	noResult                 // as openpyxl writes a formula
-	zeroResult               // a placeholder if the sheet has that attribute
+	stored     result = iota // the cell has a stored result, or has no formula
+	noResult                 // the formula has no result, as openpyxl writes it
+	zeroResult               // the result is 0, which is a placeholder if Sheet.placeholders is set
 )
 
 // maxSummary is how many formulas below the values of a column are taken for its sum, its mean and the like.

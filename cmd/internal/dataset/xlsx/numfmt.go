@@ -98,7 +98,7 @@ func dateText(days float64, from1904 bool) string {
 // percentText returns 64% for 0.64. That is read as 0.64 again, except by a model whose column has the unit %. Three
 // decimals get a fourth, so that the point cannot be taken for a separator of thousands.
 func percentText(x float64) string {
-	x, _ = strconv.ParseFloat(strconv.FormatFloat(100*x, 'g', 15, 64), 64) // without the error of the product
+	x, _ = strconv.ParseFloat(strconv.FormatFloat(100*x, 'g', 15, 64), 64) // rounds away the error of the multiplication
 	text := strconv.FormatFloat(x, 'f', -1, 64)
 	if _, decimals, _ := strings.Cut(text, "."); len(decimals) == 3 {
 		text += "0"

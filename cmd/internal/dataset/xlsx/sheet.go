@@ -48,7 +48,6 @@ type sheetCell struct {
 	result result
 }
 
-// sheet reads the sheet with an index.
 func (b book) sheet(index int, n *rowdata.Notes) (*Sheet, error) {
 	s, part := &Sheet{omit: map[int]bool{}}, b.sheetPart(index)
 	if part == "" {

@@ -17,8 +17,8 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/dataset/rowdata"
 )
 
-// Read returns the sheet with a name. If that is empty, it returns the first visible sheet that has rows. source is the file,
-// and content is what it has after decompression. A damaged file can cause a panic, which rowdata.RecoverAs handles.
+// Read returns the sheet named wanted. If the name is empty, it returns the first visible sheet that has rows. source is the
+// file, and content is what it has after decompression. A damaged file can cause a panic, which rowdata.RecoverAs handles.
 func Read(source, content io.Reader, wanted string, notes *rowdata.Notes) (*Sheet, error) {
 	archive, err := readWorkbook(source, content, min(maxWorkbook, rowdata.Room()))
 	if err != nil {
@@ -80,7 +80,7 @@ func (b book) decoder(name string) *xml.Decoder {
 	return d
 }
 
-// related returns the names of the parts of the type typ to which the part name refers, by the id of the reference. An
+// related returns the names of the parts of type typ that the named part refers to, by the id of the reference. An
 // empty name stands for the archive itself.
 func (b book) related(name, typ string) map[string]string {
 	var all struct {

@@ -38,10 +38,10 @@ type DetectorStatus struct {
 	Series bool // whether scores depend on the preceding rows
 	Legacy bool // whether it is a stored model that compares each point with the previous one, whatever their times
 
-	DroppedPoints int // of series that it has not followed, on all servers together
+	DroppedPoints int // points of series that the model could not track, on all servers together
 }
 
-// DetectorStatus returns what holds on any server of an anomaly detector.
+// DetectorStatus returns the status of an anomaly detector. A flag is set if it is set on any server.
 func (m *Model) DetectorStatus(ctx context.Context) (s DetectorStatus, err error) {
 	status, err := m.Anomaly(m.name).GetStatus(ctx)
 	for _, values := range status {
@@ -51,14 +51,14 @@ func (m *Model) DetectorStatus(ctx context.Context) (s DetectorStatus, err error
 		if values["legacy_model"] == "true" {
 			s.Legacy = true
 		}
-		dropped, _ := strconv.Atoi(values["dropped_points"]) // only tails has the key
+		dropped, _ := strconv.Atoi(values["dropped_points"]) // only the method tails reports this key
 		s.DroppedPoints += dropped
 	}
 	return s, err
 }
 
-// Add trains an anomaly detector with an example. It returns the score that it had before, or NaN if it has no value to learn, and on
-// request the reason for an alarm.
+// Add trains an anomaly detector with an example. It returns the example's score before learning, or NaN if it has
+// no value to learn, and on request the reason for an alarm.
 func (m *Model) Add(ctx context.Context, x *examples.Example, explain bool) (Answer, error) {
 	result, err := m.detector(wire.Scoring{Since: m.Scoring.since}).Add(ctx, x.Data())
 	if isUnknown(err) {
@@ -68,9 +68,9 @@ func (m *Model) Add(ctx context.Context, x *examples.Example, explain bool) (Ans
 	return m.answerOf(ctx, result, explain), err
 }
 
-// AddAll is Add with reasons for some examples, in their order. After an error, it returns the answers before it.
+// AddAll calls Add with reasons for each example, in order. After an error, it returns the answers before the failed example.
 func (m *Model) AddAll(ctx context.Context, batch []examples.Example) (all []Answer, err error) {
-	// A cluster gives each call to any of its servers, so only the answers keep the rows of a series in order.
+	// A cluster gives each call to any of its servers, so only waiting for each answer keeps the rows of a series in order.
 	if m.servers != 1 {
 		for i := range batch {
 			answer, err := m.Add(ctx, &batch[i], true)
@@ -163,14 +163,15 @@ func joinReasons(reasons []client.OutlierReason) string {
 	texts := make([]string, len(reasons))
 	for i, r := range reasons {
 		texts[i] = r.Text
-		if r.Text == "" { // for the role query
+		if r.Text == "" { // a caller with the role query gets no text
 			texts[i] = r.Key + ": " + r.Kind
 		}
 	}
 	return strings.Join(texts, ". ")
 }
 
-// Admit fails if Answers would learn some rows of a batch and then refuse one. A caller that sends the others again needs this.
+// Admit fails if Answers would learn some rows of a batch and then refuse one. A caller that resends the remaining
+// rows needs this check.
 func (m *Model) Admit(ctx context.Context, batch []examples.Example) error {
 	if !m.Scoring.Learn {
 		return nil
@@ -230,7 +231,7 @@ func (m *Model) explain(ctx context.Context, row client.Datum, alone bool) (Answ
 // scoreAndLearn scores a row as add does.
 func (m *Model) scoreAndLearn(ctx context.Context, x *examples.Example) (Answer, error) {
 	if !m.Remote {
-		// The copy of a file must not take on other columns, and its series have no gap before the first row.
+		// The private copy of a model file must not learn new columns, and its series must not see a gap before the first row.
 		row := x.Data()
 		if _, err := m.Anomaly(m.name).CalcScore(ctx, row); err != nil {
 			return Answer{}, err
@@ -259,7 +260,7 @@ func (m *Model) explainAndAdd(ctx context.Context, x *examples.Example) (Answer,
 	return answer, err
 }
 
-// latestTime returns that of a datum in Unix seconds, or 0 if it has none.
+// latestTime returns the latest time in a datum, in Unix seconds, or 0 if it has none.
 func (m *Model) latestTime(d client.Datum) (latest float64) {
 	for key, zone := range m.times {
 		if t, ok := timeIn(zone, d[key]); ok {
@@ -269,12 +270,12 @@ func (m *Model) latestTime(d client.Datum) (latest float64) {
 	return latest
 }
 
-// backdated changes and returns a datum. It makes its times 400 years earlier, which keeps their hours and weekdays. A stored model with the
-// status legacy_model would otherwise find a gap between their last point and each row.
+// backdated changes and returns a datum. It makes its times 400 years earlier, which keeps their hours and weekdays.
+// A stored model with the status legacy_model would otherwise find a gap between its last point and each row.
 func (m *Model) backdated(d client.Datum) client.Datum {
 	for key, zone := range m.times {
 		if t, ok := timeIn(zone, d[key]); ok && t.Year() > 1400 {
-			d[key] = t.AddDate(-400, 0, 0).Format(time.DateTime) // without an offset, because the zone had another one then
+			d[key] = t.AddDate(-400, 0, 0).Format(time.DateTime) // without an offset, because the zone's offset differed 400 years ago
 		}
 	}
 	return d

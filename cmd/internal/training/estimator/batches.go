@@ -17,8 +17,8 @@ import (
 // This file has the calls with many examples. It copies their encoded data, because a client.Datum would take more time
 // than the model's work.
 
-// Flow returns how to send the rows of a table to the model. With ordered, it gets them one batch after the other.
-// Otherwise each server has a batch to work on and another that waits.
+// Flow returns how to send the rows of a table to the model. If ordered is set, the model gets one batch at a
+// time. Otherwise each server has a batch to work on and another that waits.
 func (m *Model) Flow(ordered bool) examples.Flow {
 	const mostServers = 32
 	f := examples.Flow{Batch: examples.MaxBatch, Tasks: 4, Ordered: ordered, AnyOrder: m.anyOrder}
@@ -55,9 +55,9 @@ func (m *Model) PredictionFlow() examples.Flow {
 // Servers returns how many servers had the model when it was connected, or 0 for a model in this process.
 func (m *Model) Servers() int { return m.servers }
 
-// room returns at least the number of bytes that some examples take in a call.
+// room returns an upper bound for the bytes that a batch takes in a call.
 func room(batch []examples.Example) int {
-	size := 1 // for an argument after them
+	size := 1 // one byte for an argument after the examples
 	for i := range batch {
 		size += len(batch[i].Datum) + len(batch[i].Label) + 16
 	}
@@ -86,13 +86,13 @@ func (m *Model) learning(spare []byte, batch []examples.Example) (method string,
 
 // Answer is what a model says about an example: a label, a number or neighbors.
 type Answer struct {
-	Label string  // of an anomaly detector: the reason for an alarm
-	Value float64 // of a classifier: the label's score
+	Label string  // for an anomaly detector, the reason for an alarm
+	Value float64 // for a classifier, the label's score
 	Share float64 // the softmax of that score, with the model's factor
 
-	Ranking   []Answer          // of a classifier: its Model.Top best labels, the best first
-	Chosen    []Answer          // of a classifier: those for Model.Chosen
-	Quantiles []float64         // of a regression: those for Model.Levels
+	Ranking   []Answer          // for a classifier, its Model.Top best labels, the best first
+	Chosen    []Answer          // for a classifier, the answers for Model.Chosen
+	Quantiles []float64         // for a regression, the quantiles at Model.Levels
 	Neighbors []client.RowScore // with their distances, the nearest first
 }
 
@@ -202,7 +202,7 @@ func (b *bestLabel) read(d *mpack.Decoder) Answer {
 
 // rank returns the best of the labels that read has just read. best is the index of the answer, which has a share.
 func (b *bestLabel) rank(best int, share float64) []Answer {
-	order := []int{best} // first, in case of a tie
+	order := []int{best} // the answer comes first, even in a tie
 	for i := range b.labels {
 		if i != best {
 			order = append(order, i)

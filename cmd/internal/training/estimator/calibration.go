@@ -11,7 +11,7 @@ import (
 
 // This file asks for the thresholds of a classifier and the quantiles of a regression.
 
-// Thresholds returns those of a label.
+// Thresholds returns a classifier's table of thresholds for a label.
 func (m *Model) Thresholds(ctx context.Context, label string) (table calibration.Table, err error) {
 	all, err := m.Classifier(m.name).GetThresholds(ctx, label)
 	for _, x := range all {
@@ -26,7 +26,7 @@ func (m *Model) CheckQuantiles(ctx context.Context) error {
 	return err
 }
 
-// addQuantiles completes the answers to some examples.
+// addQuantiles adds the quantiles at Model.Levels to the answers for a batch.
 func (m *Model) addQuantiles(ctx context.Context, batch []examples.Example, answers []Answer) error {
 	levels := mpack.AppendArrayHeader(nil, len(m.Levels))
 	for _, level := range m.Levels {

@@ -30,7 +30,7 @@ import (
 // callTimeout limits the time of each call to a server.
 const callTimeout = time.Minute
 
-// limited is a transport with that limit. It retries the calls that an overloaded server has refused.
+// limited is a transport whose calls end after callTimeout. It retries the calls that an overloaded server has refused.
 type limited struct {
 	client.Transport
 	patience retry.Policy
@@ -45,7 +45,7 @@ func (t limited) Call(ctx context.Context, method string, params []byte, repeata
 	})
 }
 
-// Types are those of the models that files can train.
+// Types are the types of models that can be trained from files.
 var Types = []string{"classifier", "regression", "anomaly", "clustering", "recommender", examples.NearestNeighbor}
 
 // Model is a model in this process, on a server, or on the
@@ -54,7 +54,7 @@ type Model struct {
 	*client.Client
 	Type    string
 	Remote  bool    // whether it is on a server
-	name    string  // of the cluster
+	name    string  // the model's name in its cluster
 	network network // nil unless it is on a server
 	factor  factor
 	sent    tally
@@ -66,9 +66,9 @@ type Model struct {
 	Scoring Scoring
 	Top     int       // how many neighbors, or best labels, an Answer has
 	Chosen  []string  // the labels whose scores an Answer has, whatever their ranks
-	Levels  []float64 // of the quantiles that an Answer has
+	Levels  []float64 // the levels of the quantiles that an Answer has
 
-	servers  int  // that share the calls
+	servers  int  // how many servers share the calls
 	anyOrder bool // whether the model ignores the order of a datum's keys
 
 	// Predicts is whether Prepare works. It does if the model is in this process and has the recommended method from
@@ -79,7 +79,7 @@ type Model struct {
 	released  []engine.Batch // memory for Prepare
 }
 
-// Open creates a model in this process, with a configuration of which k is the knowledge.
+// Open creates a model in this process. k must describe the configuration.
 func Open(typ string, config []byte, k *examples.Knowledge) (*Model, error) {
 	return open(embedded.Config{Type: typ, Text: string(config)}, k)
 }
@@ -144,11 +144,11 @@ func checkFit(system modelfile.System, text string) error {
 	return nil
 }
 
-// Dial connects to a server, or to a proxy with the name of a cluster. patience applies while that is overloaded.
+// Dial connects to a server, or to a proxy with the name of a cluster. patience is the retry policy for an overloaded server.
 func Dial(ctx context.Context, addr, name string, patience retry.Policy, options ...client.Option) (*Model, error) {
 	transport := client.Dial(addr, options...).Transport().(network)
 	m := &Model{Client: client.New(limited{transport, patience}), Remote: true, name: name, network: transport}
-	status, err := m.Classifier(name).GetStatus(ctx) // which all types have
+	status, err := m.Classifier(name).GetStatus(ctx) // all types have this method
 	if outcome.Has(err, outcome.NoServer) {
 		err = outcome.NoServer.Mark(fmt.Errorf("%s is a proxy without servers of a cluster named %q; --name sets the name", addr, name))
 	}
@@ -166,17 +166,17 @@ func Dial(ctx context.Context, addr, name string, patience retry.Policy, options
 	return m, nil
 }
 
-// columns returns those of the model, if it knows their kinds. One that does not either
-// lacks the method, or answers that it needs edition 2.
+// columns returns the model's columns, if it knows their kinds. Other models either lack the method, or answer
+// that it needs edition 2.
 func (m *Model) columns(ctx context.Context) (all []client.Column, known bool, err error) {
-	all, err = m.Classifier(m.name).GetColumns(ctx) // which the other types have, too
+	all, err = m.Classifier(m.name).GetColumns(ctx) // the other types have this method, too
 	if outcome.LacksColumns(err) {
 		return nil, false, nil
 	}
 	return all, err == nil, err
 }
 
-// Skew returns how some encoded data differ from the examples, by the keys of the columns.
+// Skew returns how encoded data differ from the training data, by the keys of the columns.
 func (m *Model) Skew(ctx context.Context, data [][]byte) (map[string]string, error) {
 	result, err := m.Transport().Call(ctx, "get_columns", optional.SkewOfData(m.name, data), true)
 	if err != nil {
@@ -199,7 +199,7 @@ func (m *Model) Totals(ctx context.Context) (Totals, error) {
 	return Totals{float64(e.Examples), float64(e.Right), 0}, err
 }
 
-// Labels returns those that a classifier has learned, the most frequent one first.
+// Labels returns the labels that a classifier has learned, the most frequent first.
 func (m *Model) Labels(ctx context.Context) ([]string, error) {
 	if m.Type != "classifier" {
 		return nil, nil
@@ -210,7 +210,7 @@ func (m *Model) Labels(ctx context.Context) ([]string, error) {
 
 // Knowledge asks the model what it knows.
 func (m *Model) Knowledge(ctx context.Context) (k *examples.Knowledge, err error) {
-	text, err := m.Classifier(m.name).GetConfig(ctx) // which all types have
+	text, err := m.Classifier(m.name).GetConfig(ctx) // all types have this method
 	if err != nil {
 		return nil, err
 	}

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// factor is the number by which the scores of adaptive are multiplied before their softmax is a
+// factor is the number by which the scores of the method adaptive must be multiplied for their softmax to be a
 // probability. A server continues to learn it.
 type factor struct {
 	value  atomic.Pointer[float64] // nil if the scores need none; calls read it while Calibrate runs
@@ -25,7 +25,7 @@ func (f *factor) get() float64 {
 }
 
 const (
-	// factorAge is the time after which a server is asked again. Its status takes a pass over its weights.
+	// factorAge is how long a server's factor is cached, because its status takes a pass over all weights.
 	factorAge = time.Second
 	// factorSpread is the ratio up to which the factors of a cluster's servers count as the same.
 	factorSpread = 1.1

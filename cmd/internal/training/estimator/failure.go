@@ -7,7 +7,7 @@ type Failure int
 
 // The kinds of failures.
 const (
-	Refused     Failure = iota // because of some of the data; those before them may have been learned
+	Refused     Failure = iota // some of the data were refused; the data before them may have been learned
 	Unavailable                // the call had no effect, and may succeed later
 	Uncertain                  // the call may have been executed, and may succeed later
 	Fatal                      // no call will succeed

@@ -11,11 +11,12 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/outcome"
 )
 
-// maxPipelined is how many updates a Pipeline sends before it waits for the first. About half of them share a sync.
+// maxPipelined is how many updates a Pipeline sends before it waits for the first. About half of them then share
+// one sync of the journal.
 const maxPipelined = 256
 
-// Pipeline sends updates that take one row each, in their order. It does not wait for each answer, which would cost a
-// server one sync of its journal for each row. It is for one goroutine.
+// Pipeline sends updates that take one row each, in their order. It does not wait for each answer, which would
+// cost a server one sync of its journal for each row. It is not safe for concurrent use.
 type Pipeline struct {
 	model   *Model
 	calls   *gateways.Pipeline // nil for a model in this process
@@ -35,8 +36,8 @@ type RowUpdate struct {
 	Method string
 	Params []byte
 
-	// After makes the call wait for the answers to all earlier ones with the same value, unless it is empty. So the call
-	// has no effect if one of those fails.
+	// After makes the call wait for the answers to all earlier calls with the same After, unless that is empty. So the
+	// call has no effect if one of those fails.
 	After string
 
 	// Done gets the outcome of the call. If it returns an error, no further calls are sent.
@@ -58,7 +59,7 @@ func (m *Model) Pipeline() *Pipeline {
 	return p
 }
 
-// Send sends an update, and does not keep its params. It reports false if it has not, because an earlier one has failed.
+// Send sends an update, and does not keep its params. It reports false, and sends nothing, if an earlier update has failed.
 func (p *Pipeline) Send(ctx context.Context, u RowUpdate) bool {
 	for p.err == nil && p.mustWaitBefore(u) {
 		p.finishOldest(ctx)
@@ -85,7 +86,7 @@ func (p *Pipeline) mustWaitBefore(u RowUpdate) bool {
 	return len(p.pending) >= maxPipelined || p.calls.Draining() || u.After != "" && slices.ContainsFunc(p.pending, precedes)
 }
 
-// Wait waits for all answers, and returns the first error of the updates' functions Done.
+// Wait waits for all answers, and returns the first error that an update's Done has returned.
 func (p *Pipeline) Wait(ctx context.Context) error {
 	for len(p.pending) > 0 {
 		p.finishOldest(ctx)

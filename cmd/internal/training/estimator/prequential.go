@@ -18,7 +18,7 @@ type Prepared struct {
 	rows     engine.Batch // nil if the model gets the encoded examples
 }
 
-// Prepare types some examples, if the model takes typed rows. It may run while the model learns an
+// Prepare converts examples to typed rows, if the model takes typed rows. It may run while the model learns an
 // earlier batch, but all calls of Prepare and Release must be in one goroutine.
 func (m *Model) Prepare(batch []examples.Example) Prepared {
 	p := Prepared{model: m, examples: batch, rows: m.emptyRows()}
@@ -29,7 +29,7 @@ func (m *Model) Prepare(batch []examples.Example) Prepared {
 	for i := range batch {
 		x := &batch[i]
 		if p.rows.Add(engine.Target{Label: x.Label, Number: x.Value}, x.Datum[:cap(x.Datum)]) != nil {
-			// The model refuses the encoded example, too. That gives the error in its turn, and as a server words it.
+			// The model will refuse the encoded example, too, which gives the error in order and in the server's words.
 			return Prepared{model: m, examples: batch}
 		}
 	}

@@ -10,8 +10,8 @@ import (
 
 // tally counts the rows that were sent to a model. It is safe for concurrent use.
 type tally struct {
-	learned   atomic.Int64 // their calls were acknowledged
-	uncertain atomic.Int64 // their calls have failed, but may have had an effect
+	learned   atomic.Int64 // rows whose calls were acknowledged
+	uncertain atomic.Int64 // rows whose calls have failed, but may have had an effect
 }
 
 // add counts the rows of a call that has ended with an error or nil.

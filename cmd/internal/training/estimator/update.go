@@ -7,12 +7,10 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// This file encodes the calls with which a model learns examples.
-
-// Update is such a call.
+// Update is a call with which a model learns examples.
 type Update struct {
-	Examples func(b []byte) []byte // appends them, each as AppendExample does
-	Count    int                   // how many they are; an anomaly detector takes only one
+	Examples func(b []byte) []byte // appends the examples, each as AppendExample does
+	Count    int                   // the number of examples; an anomaly detector takes only one
 	OneByOne bool                  // whether train must evaluate and learn them in their order; see optional.OneByOne
 	Extra    []byte                // an encoded last argument, or nil
 }

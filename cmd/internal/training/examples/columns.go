@@ -9,7 +9,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cell"
 )
 
-// What a column is used as.
+// The uses of a column.
 const (
 	asLabel  = "label"
 	AsNumber = "number"
@@ -18,13 +18,13 @@ const (
 	asWeight = "weight"
 	asID     = "id"
 	leftOut  = "left out"
-	// asItComes is for a column that the first rows do not have.
+	// asItComes is the use of a column whose type the first rows do not show. Each value is sent with the type that it has.
 	asItComes = "as it comes"
 )
 
 // Why a column can be left out.
 const (
-	allDifferent  = "all different" // texts of one word
+	allDifferent  = "all different" // single words that never repeat, such as ids
 	alwaysTheSame = "always the same"
 	empty         = "empty"
 	identifier    = "id"
@@ -35,27 +35,27 @@ const (
 type Column struct {
 	Name    string  `json:"name"`
 	Use     string  `json:"use"`
-	Why     string  `json:"why,omitempty"` // it is left out
-	Values  string  `json:"values"`        // their range or number
+	Why     string  `json:"why,omitempty"` // the reason why the column is left out
+	Values  string  `json:"values"`        // the range of the values, or how many different ones there are
 	Example string  `json:"example"`
-	Other   int     `json:"not_numbers,omitempty"` // values in a column of numbers that are none
+	Other   int     `json:"not_numbers,omitempty"` // how many values of a numeric column are not numbers
 	Missing float64 `json:"missing"`               // the share of the rows without a value
-	NGrams  bool    `json:"ngrams,omitempty"`      // whether this run declares them
-	History bool    `json:"history,omitempty"`     // of its ids
+	NGrams  bool    `json:"ngrams,omitempty"`      // whether this run declares n-grams for the column
+	History bool    `json:"history,omitempty"`     // whether the model keeps a history of the column's ids
 
 	spelling cell.Spelling
 	forced   bool // whether the user or a model has chosen the use
-	guessed  bool // whether a guessing model also learns values that do not fit it
+	guessed  bool // whether the use is a guess, so that the model also learns values that do not fit it
 
-	zone      *time.Location // that a new model declares; may be nil
+	zone      *time.Location // the time zone that a new model declares; may be nil
 	otherZone *time.Location // a zone that fits the times as well; may be nil
 
 	keepsZeros bool // whether a 0 that is written in a sparse format is sent
-	sparse     bool // whether the model is to take it for 0 if a datum lacks it
-	rare       bool // whether the model learns it from a sparse format, without zeros, so that none is sent in any format
+	sparse     bool // whether the model is to assume 0 if a datum lacks the column
+	rare       bool // whether the model learns the column from a sparse format without zeros, so that no zero is sent in any format
 }
 
-// many is the number of values from which on it is no chance that all are different.
+// many is the number of values from which it is no coincidence if all of them are different.
 const many = 20
 
 // newColumn decides how to use a column. The use is empty unless the user has chosen it. With keep,
@@ -119,7 +119,8 @@ func (s *stats) useless(use string) string {
 // periodName matches the names of inputs that can grow by one in each row.
 var periodName = regexp.MustCompile(`(?i)year|month|quarter|week|day|hour|minute|period|time|^(t|yr|age)$|jahr|[年月週日]`)
 
-// countsTime reports whether a column that grows by one in each row has years or other periods to predict a label from.
+// countsTime reports whether a column that grows by one in each row counts years or other periods, and so can help
+// to predict a label.
 func (s *stats) countsTime() bool {
 	return s.spelling.Notation == cell.Clock || s.predicts && !s.id && (s.namedPeriod || s.likeYears())
 }
@@ -127,8 +128,8 @@ func (s *stats) countsTime() bool {
 // maxLabels is how many different integers are labels rather than numbers.
 const maxLabels = 10
 
-// chooseType decides what to train for a label, and says why, and what to do if that
-// is wrong. fromTexts is whether no input is a number, and forClassifier whether the rows are for an existing one.
+// chooseType chooses the type of model for a label. It also returns the reason, and what to do if the choice is wrong.
+// fromTexts is whether no input is a number, and forClassifier whether the rows are for an existing classifier.
 func chooseType(s *stats, fromTexts, forClassifier bool) (typ, why, other string) {
 	fewIntegers := !s.numbers.fraction && s.others() == 0 && len(s.seen) <= maxLabels
 	switch {
@@ -148,15 +149,15 @@ func chooseType(s *stats, fromTexts, forClassifier bool) (typ, why, other string
 	}
 }
 
-// repeatsLikeClasses reports whether a label's few integers are not merely few because the rows are. Two prices can be equal
-// by chance, so integers that are far apart must repeat more often.
+// repeatsLikeClasses reports whether a label's integers repeat often enough to be classes, rather than being few only
+// because the table is small. Two prices can be equal by chance, so integers that are far apart must repeat more often.
 func (s *stats) repeatsLikeClasses() bool {
 	adjacent := s.numbers.high-s.numbers.low < maxLabels
 	return len(s.seen) <= 2 || 2*len(s.seen) <= s.present || adjacent && s.repeats > 0
 }
 
-// likeClasses reports whether a label's numbers may be those of classes: integers that repeat, and that leave few gaps or
-// are predicted from texts.
+// likeClasses reports whether a label's numbers may stand for classes: integers that repeat, and that leave few
+// gaps or are predicted from texts.
 func (s *stats) likeClasses(fromTexts bool) bool {
 	repeat := !s.numbers.fraction && len(s.seen) < maxSeen && 2*len(s.seen) <= s.present
 	consecutive := float64(len(s.seen)) >= 0.9*(s.numbers.high-s.numbers.low+1)

@@ -23,12 +23,12 @@ type Truth struct {
 // Example is a row to learn from, or to test with.
 type Example struct {
 	Truth
-	ID         string // of a row for a nearest neighbor model, or of a recommender's user
+	ID         string // the row's id for a nearest neighbor model, or the user for a recommender
 	Datum      []byte // in MessagePack
 	Row        dataset.Row
 	Labeled    bool
-	Weightless bool  // it has the weight 0
-	Err        error // in its weight
+	Weightless bool  // whether its weight is 0
+	Err        error // why its weight is invalid, or nil
 }
 
 // emptyDatum has no values.
@@ -41,7 +41,7 @@ func (x *Example) Blank() bool { return string(x.Datum) == emptyDatum }
 func (x *Example) Data() client.Datum {
 	var d datum.Datum
 	r := mpack.NewReader(x.Datum)
-	_ = d.Decode(&r) // a converter has encoded it
+	_ = d.Decode(&r) // cannot fail, because a converter has encoded the datum
 	data := make(client.Datum, len(d.Strings)+len(d.Nums))
 	for _, p := range d.Strings {
 		data[string(p.Key)] = string(p.Value)
@@ -52,8 +52,7 @@ func (x *Example) Data() client.Datum {
 	return data
 }
 
-// Converter converts the rows of a table, which need not be the one that the schema
-// is from.
+// Converter converts the rows of a table, which need not be the table that the schema was inferred from.
 type Converter struct {
 	*schema
 	*table.Table
@@ -63,16 +62,16 @@ type Converter struct {
 	scales       *scales  // nil unless the rows are from a topic
 	refusesCodes bool     // see checkCode
 	doubts       []string // warnings about how the columns are read
-	bad          problems // since the last Reset
+	bad          problems // the values that did not fit their columns since the last Reset
 	FirstRequest string   // the data of the first row as JSON, or "" if that is long; set by ForTraining
 
 	targets        []*target // by column
-	dense          []*target // of the zeros
+	dense          []*target // the columns that get a 0 if a sparse row omits them
 	denseByName    map[string]*target
-	labels         map[string]string   // by their spelling
+	labels         map[string]string   // maps spellings to labels
 	spellings      map[string][]string // the result of labelGroups
-	count          int                 // of the rows so far
-	texts, numbers pairs               // of the latest row
+	count          int                 // the number of rows so far
+	texts, numbers pairs               // the encoded values of the latest row
 
 	textSorter, numberSorter sorter
 }
@@ -109,7 +108,6 @@ func (c *Converter) match(id int32) {
 	}
 }
 
-// names returns those of the schema's columns.
 func (s *schema) names() (all []string) {
 	for _, c := range s.Columns {
 		all = append(all, c.Name)
@@ -188,7 +186,7 @@ func (c *Converter) LabeledInMemory() (all []Example) {
 	return all
 }
 
-// PlainNumber returns the number that a value is, unless it needs another notation than JSON's.
+// PlainNumber returns a value as a number, if it is a number in JSON's notation.
 func (c *Converter) PlainNumber(v *dataset.Value) (float64, bool) {
 	if column := c.column(v.Column); v.Kind != dataset.Number && column.Use == AsNumber && column.spelling.Notation == cell.Point {
 		return parse(cell.Point, v.Text)

@@ -19,11 +19,11 @@ import (
 type dateStats struct {
 	dates.Evidence
 	notation  cell.DateNotation // cell.ISOOnly if it is not known
-	stated    bool              // whether it is the user's
+	stated    bool              // whether the user has stated the notation
 	chosen    bool              // whether the user has named the column as one of times
-	compact   bool              // whether they are numbers such as 20240131
-	likeCodes bool              // whether they are more likely versions or other codes
-	unproven  bool              // whether they are dates, but the table does not show their order
+	compact   bool              // whether the dates are numbers such as 20240131
+	likeCodes bool              // whether the values are more likely versions or other codes
+	unproven  bool              // whether the values are dates, but the table does not show the order of day and month
 	ifTimes   cell.DateNotation // the notation for a model that has learned the column as times, even if they are like codes
 }
 
@@ -67,7 +67,7 @@ func (s *stats) hasCompactDates(t *table.Table, column int, notation cell.DateNo
 	return float64(fitting) >= usual*float64(all)
 }
 
-// fewCodes is the number of different values below which those such as 1.14.10 may well be versions.
+// fewCodes is the number of different values below which values such as 1.14.10 may well be versions.
 const fewCodes = 10
 
 // findNotations sets the dateStats of a table's columns.
@@ -113,7 +113,7 @@ func findNotations(all []stats, t *table.Table, want Choices) {
 		inferred[i].ifTimes = notation
 	}
 
-	// Codes must not prove the order of other columns.
+	// Columns that look like codes must not decide the order of day and month for other columns.
 	inferred = slices.DeleteFunc(inferred, func(d *dateStats) bool { return d.likeCodes })
 	for i, notation := range notationsOf(inferred) {
 		inferred[i].notation = notation
@@ -151,7 +151,7 @@ func (s *schema) findTime(t *table.Table, want Choices) (string, error) {
 	return t.Names()[i], nil
 }
 
-// useDates makes times of the columns with a notation, and of those that the user has chosen, for a model that gets declarations.
+// useDates marks as times the columns that have a notation or that the user has chosen, if the model gets declarations.
 func (s *schema) useDates() {
 	for i := range s.Columns {
 		c, own := &s.Columns[i], &s.stats[i]
@@ -223,8 +223,8 @@ func (s *schema) checkDates(t *table.Table, want Choices) error {
 	return s.checkOrders(want.declares())
 }
 
-// checkOrders returns an error if the order of day and month is unknown or inconsistent, or the zone is unknown, in a column
-// that is, or with declares could be, read as times.
+// checkOrders returns an error if the order of day and month is unknown or inconsistent, or the zone is unknown,
+// in a column that is read as times. If declares is set, it also checks the columns that could be.
 func (s *schema) checkOrders(declares bool) error {
 	for i := range s.Columns {
 		c, own := &s.Columns[i], &s.stats[i].dates
@@ -250,7 +250,7 @@ func (s *schema) checkOrders(declares bool) error {
 	return nil
 }
 
-// misfitTime returns the first value of a column that is no time, and whether there are too many such values for typos.
+// misfitTime returns the first value of a column that is not a time, and whether there are too many such values for typos.
 func (c *Column) misfitTime(t *table.Table, column int) (first string, frequent bool) {
 	const firstUnixTime = 1e8 // in 1973; smaller numbers count something else
 	all, fitting := 0.0, 0.0

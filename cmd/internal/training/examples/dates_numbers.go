@@ -21,7 +21,8 @@ var (
 	quantityName = regexp.MustCompile(`(?i)amount|balance|byte|cap\b|cost|count|gdp|income|mem|phone|pop|price|revenue|sales|size|total|value|volume`)
 )
 
-// notationWithoutOrder returns that of a column with periods, or with numbers that are dates. For others, it is cell.ISOOnly.
+// notationWithoutOrder returns the notation of a column with periods, or with numbers that are dates. For other
+// columns, it is cell.ISOOnly.
 func (s *stats) notationWithoutOrder(t *table.Table, column int) cell.DateNotation {
 	const firstMonth = 190001
 	name := t.Names()[column]
@@ -41,8 +42,8 @@ func (s *stats) notationWithoutOrder(t *table.Table, column int) cell.DateNotati
 	return cell.ISOOnly
 }
 
-// hasUnixTimes reports whether a column counts the time since 1970. Without a name that says so, that needs a model with a label:
-// an anomaly detector would no longer check a quantity that it took for the time.
+// hasUnixTimes reports whether a column counts the time since 1970. Unless the name says so, this is only assumed
+// for a model with a label: an anomaly detector would no longer check a quantity that it took for the time.
 func (s *schema) hasUnixTimes(column int) bool {
 	const widest = 1.25 // the ratio of the last time to the first, after about ten years
 	c, own := &s.Columns[column], &s.stats[column]

@@ -70,7 +70,7 @@ func (c *Converter) timesAreClose(number int) bool {
 		return false
 	}
 
-	// Dates in ISO 8601 have the order of their texts. The margin is for the time of day and the zone.
+	// Dates in ISO 8601 sort like their texts. The margin allows for the time of day and the zone.
 	const margin = 2 * 24 * 60 * 60
 	firstDay, lastDay := isoDay(low+margin), isoDay(high-margin)
 	for _, v := range c.First.Column(number) {
@@ -86,9 +86,9 @@ func (c *Converter) timesAreClose(number int) bool {
 	return true
 }
 
-// closeRange returns a range of times without strays, unless the sample of the column is too small to show one.
+// closeRange returns a range of times in which there are no strays, unless the sample of the column is too small for that.
 //
-// The middle of a sample lies within dates.UsualRange, which then includes all times up to that middle's width beyond it.
+// The middle part of a sample lies within dates.UsualRange, which also includes all times within that part's width of it.
 func (c *Converter) closeRange(number int) (low, high float64, ok bool) {
 	const sampled, fewest, tailShare = 2000, 1000, 10 // each tail is a tenth
 	var times []float64

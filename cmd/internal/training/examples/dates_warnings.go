@@ -44,7 +44,7 @@ func doubtfulTimes(c *Column, s *stats, known modelColumn) string {
 	return ""
 }
 
-// unreadDates returns a warning if a column that is not read as times seems to have some, or "".
+// unreadDates returns a warning if a column that is not read as times seems to contain dates, or "".
 func unreadDates(c *Column, s *stats, want Choices) string {
 	taken := func(advice string) string {
 		return fmt.Sprintf("dates such as %q in the column %q are taken for texts. %s, or confirm it with --text",

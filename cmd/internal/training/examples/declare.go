@@ -128,8 +128,8 @@ func (s *schema) listKinds() {
 	s.declareIgnoredObjects(listed)
 }
 
-// onlyLabelHasCommas reports whether the label has decimal commas, and no input shows that. The web page reads a target in the
-// notation of the inputs unless it declares one, which release 1.9.0 refuses.
+// onlyLabelHasCommas reports whether the label has decimal commas, and no input shows that. The web page reads a
+// target in the notation of the inputs unless the target declares its own, which servers of release 1.9.0 refuse.
 func (s *schema) onlyLabelHasCommas() bool {
 	for i, c := range s.Columns {
 		isNumber := c.Use == AsNumber || c.Use == asWeight
@@ -140,7 +140,7 @@ func (s *schema) onlyLabelHasCommas() bool {
 	return s.stats[s.Label].isNumber() && s.Columns[s.Label].spelling.Notation == cell.Comma
 }
 
-// PredictOptions returns those with which predict reads a file like the schema, if the model has no declarations.
+// PredictOptions returns the options with which predict reads a file like this schema, if the model has no declarations.
 func (s *schema) PredictOptions() (text string) {
 	for _, c := range s.Columns {
 		if c.isWithheld() {
@@ -159,8 +159,8 @@ func (s *schema) PredictOptions() (text string) {
 // these out by themselves.
 const manyColumns = 1000
 
-// Declare adapts the schema to a new model with a configuration, of which k is the knowledge. If k is
-// declarable, it returns the configuration with the kinds of the columns.
+// Declare adapts the schema to a new model with the configuration text, which k describes. If k is declarable, it
+// returns the configuration with the kinds of the columns.
 func (s *schema) Declare(text []byte, k *Knowledge) []byte {
 	s.guessing = k.Guessing
 	if !k.Declarable {

@@ -13,14 +13,14 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// target is what a converter does with the values of a table's column. It is decided once, because
-// rows take little more time than their encoding.
+// target is what a converter does with the values of a table's column. It is decided once per column, because
+// encoding is most of the cost of a row.
 type target struct {
 	role   role
 	keyLen int
-	short  [16]byte // the start of key, which is copied at once
-	key    []byte   // the start of its pairs in MessagePack
-	row    int      // the latest one of a sparse format with a value
+	short  [16]byte // the first bytes of key, for a copy of fixed size
+	key    []byte   // the start of the column's key-value pair in MessagePack
+	row    int      // in a sparse format, the latest row that had a value in this column
 	*Column
 }
 
@@ -50,8 +50,7 @@ type pairs struct {
 	n int
 }
 
-// begin starts a pair, and returns the buffer for its value. Most keys are so short that a call to copy
-// them would take longer.
+// begin starts a pair, and returns the buffer for its value. Short keys are copied as an array, which is faster than a call.
 func (p *pairs) begin(t *target) []byte {
 	p.n++
 	if n := len(p.b); t.keyLen <= len(t.short) && n+len(t.short) <= cap(p.b) {
@@ -64,7 +63,7 @@ func (p *pairs) begin(t *target) []byte {
 // Reset begins a pass over the rows. The converter then follows changes of its schema and its known labels.
 func (c *Converter) Reset() { c.targets, c.dense, c.labels, c.bad, c.count = nil, nil, nil, nil, 0 }
 
-// addTargets adds those of the table's columns that have occurred since the last call.
+// addTargets adds a target for each of the table's columns that has appeared since the last call.
 func (c *Converter) addTargets() {
 	if c.count == 0 && c.Format().Sparse() {
 		c.denseByName = map[string]*target{}
@@ -131,7 +130,7 @@ func (c *Converter) Encode(x *Example) {
 		case !ok, t.rare && e.isNumber && e.number == 0:
 		case !e.isNumber:
 			t.row, texts.b = c.count, mpack.AppendRaw(texts.begin(t), e.text)
-		case e.number != 0 || t.keepsZeros || v.Kind != dataset.Number || !c.Format().Sparse(): // not the 0 of a rare column
+		case e.number != 0 || t.keepsZeros || v.Kind != dataset.Number || !c.Format().Sparse(): // a 0 in a rare column is not sent
 			t.row, numbers.b = c.count, mpack.AppendFloat64(numbers.begin(t), e.number)
 		}
 	}

@@ -19,7 +19,7 @@ func ForTraining(t *table.Table, k *Knowledge, want Choices) (c *Converter, err 
 	if want.Weight, err = k.weightOf(t, want.Weight, want.Ignore, want.Undeclared); err != nil {
 		return nil, err
 	}
-	if want.Server != "" { // its columns are declared already
+	if want.Server != "" { // an existing model has declared its columns already
 		want.Zone = NoZone
 	}
 	if k.Kinds && !t.Endless {
@@ -120,24 +120,24 @@ func (c *Converter) ForTest(t *table.Table, want Choices) (*Converter, error) {
 	return tests, nil
 }
 
-// HoldOut removes a share of the rows at the end, of which there must be two, and returns a converter for them.
+// HoldOut removes a share of the rows at the end, and returns a converter for them. The table must have at least two rows.
 func (c *Converter) HoldOut(share float64) *Converter {
 	return &Converter{schema: c.schema, Table: c.Table.HoldOut(share)}
 }
 
-// Follow begins a test of a model that has learned some labels from the rows of another converter. If k has
-// the model's columns, the rows get the zeros that predict would send.
+// Follow prepares the converter to test a model that has learned labels from the rows of the converter learned. If
+// k has the model's columns, the rows get the zeros that predict would send.
 func (c *Converter) Follow(learned *Converter, labels []string, k *Knowledge) {
 	c.guessing = learned.guessing
 	if k.Kinds {
-		own := *c.schema // which other tables may share
+		own := *c.schema // copied, because other tables may share the schema
 		own.zeros, c.schema = k.zeros(), &own
 	}
 	c.known = newKnownLabels(slices.AppendSeq(labels, maps.Keys(learned.known.all)))
 	c.Reset()
 }
 
-// Learned is like that of Knowledge, for a model that learns the rows.
+// Learned is like Knowledge.Learned, for a model that learns this converter's rows.
 func (c *Converter) Learned() map[string]bool {
 	all := map[string]bool{}
 	for i, column := range c.Columns {

@@ -16,8 +16,8 @@ const (
 // Flow says how the rows of a table go to a model.
 type Flow struct {
 	Batch    int  // the most rows in a task
-	Tasks    int  // how many may be unfinished
-	Bytes    int  // unless 0, no row is read while those of the unfinished tasks take this much memory
+	Tasks    int  // how many tasks may be unfinished
+	Bytes    int  // unless 0, no row is read while the rows of unfinished tasks take this much memory
 	Ordered  bool // whether a task's call begins only when the previous one has succeeded
 	AnyOrder bool // whether the model ignores the order of a datum's keys
 	Values   bool // whether examples keep the values of their rows, unless these are plain
@@ -69,12 +69,12 @@ func (c *Converter) process(f Flow, begin func([]Example) (Task, error), add fun
 	return q.flush(0)
 }
 
-// batch is some examples and their memory, which is reused.
+// batch holds examples and their memory, which is reused.
 type batch struct {
 	examples []Example
 	data     []byte
 	values   []dataset.Value
-	bytes    int // of the data, and with Flow.Bytes also of the rows
+	bytes    int // the size of the data, and with Flow.Bytes also of the rows
 }
 
 // addConverted appends the example in a row, unless it has an error.
@@ -95,7 +95,6 @@ func (b *batch) addConverted(c *Converter, row dataset.Row, f Flow) error {
 	return nil
 }
 
-// add appends an example.
 func (b *batch) add(x Example, f Flow) {
 	values := x.Row.Values
 	x.Row.Values = nil // the next row reuses them
@@ -113,7 +112,7 @@ func (b *batch) add(x Example, f Flow) {
 
 // rowBytes returns about how much memory a row takes.
 func rowBytes(row dataset.Row) int {
-	const fieldSize, valueSize = 16, 32 // without their texts
+	const fieldSize, valueSize = 16, 32 // bytes, without the texts
 	bytes := len(row.Plain)
 	for _, field := range row.Fields {
 		bytes += fieldSize + len(field)
@@ -128,9 +127,9 @@ func rowBytes(row dataset.Row) int {
 type queue struct {
 	Flow
 	begin   func([]Example) (Task, error)
-	next    *batch // is being filled
+	next    *batch // the batch that is being filled
 	running []*call
-	bytes   int // of their batches
+	bytes   int // the total size of the unfinished tasks' batches
 	free    []*batch
 }
 
@@ -142,8 +141,8 @@ type call struct {
 	err   error
 }
 
-// flush starts the task for the next batch, and finishes tasks until fewer than a limit are left, or none. Those that
-// are left take less than Flow.Bytes.
+// flush starts the task for the next batch, and then finishes tasks until fewer than limit, or none, are left. The
+// remaining tasks take less than Flow.Bytes.
 func (q *queue) flush(limit int) error {
 	failed := q.start()
 	for len(q.running) > 0 && (q.crowded(limit) || failed != nil) {
@@ -160,7 +159,7 @@ func (q *queue) flush(limit int) error {
 	return failed
 }
 
-// crowded reports whether the unfinished tasks have reached a number, or the limit in bytes.
+// crowded reports whether the unfinished tasks have reached the given number, or Flow.Bytes.
 func (q *queue) crowded(tasks int) bool {
 	return len(q.running) >= tasks || q.Bytes > 0 && q.bytes >= q.Bytes
 }
@@ -175,7 +174,7 @@ func (q *queue) finishFirst() error {
 
 	q.running = slices.Delete(q.running, 0, 1)
 	q.bytes -= c.batch.bytes
-	if c.batch.bytes <= 2*MaxBatchBytes { // otherwise each batch could end up with the memory of a huge row
+	if c.batch.bytes <= 2*MaxBatchBytes { // large buffers are not reused, or each batch could end up with the memory of a huge row
 		q.free = append(q.free, c.batch)
 	}
 	return nil

@@ -31,7 +31,7 @@ func (k *Knowledge) CheckHistory(names []string, fixed bool) error {
 	return nil
 }
 
-// chooseHistory gives a history to some columns, which are used as texts.
+// chooseHistory gives the named columns a history, and uses them as texts.
 func (s *schema) chooseHistory(t *table.Table, names []string) error {
 	for _, name := range names {
 		i, err := s.find(t, name)

@@ -33,7 +33,7 @@ func isID(name string) bool {
 var (
 	// idWord matches names with the word id, such as CustomerID, customer-id and ID_cliente.
 	idWord = regexp.MustCompile(`(?i:(^|[^\pL])(id|uuid|uid)($|[^\pL]))|\p{Ll}I[Dd]($|[^\p{Ll}])|^(ID|[Ii]d)\p{Lu}\p{Ll}`)
-	// numberedThing matches names such as CUSTOMERID and "Order No.". Their endings alone are also those of PAID and votes_no.
+	// numberedThing matches names such as CUSTOMERID and "Order No.". The endings alone would also match PAID and votes_no.
 	numberedThing = regexp.MustCompile(`(?i)(account|booking|card|case|client|customer|employee|invoice|item|member|order|patient|policy|product|` +
 		`receipt|record|sample|serial|session|student|ticket|transaction|user)[-_ .]?(id|key|code|number|no|nr|#)$|\b(no|nr)\.$|番号$`)
 )
@@ -41,12 +41,12 @@ var (
 // namesID reports whether a column's name says that it identifies something.
 func namesID(name string) bool { return idWord.MatchString(name) || numberedThing.MatchString(name) }
 
-// useRepeatedIDs keeps a model without a label from comparing ids by their size. One with a label finds out what that is worth.
-// An anomaly detector gets them as categories, which can name its series.
+// useRepeatedIDs keeps a model without a label from comparing ids by their size. A model with a label learns by
+// itself whether their size matters. An anomaly detector gets them as categories, which can name its series.
 func (s *schema) useRepeatedIDs(typ string) {
 	for i := range s.Columns {
 		c, own := &s.Columns[i], &s.stats[i]
-		named := idWord.MatchString(c.Name) || own.namedID && strings.HasSuffix(strings.ToLower(c.Name), "id") // an order_number can count
+		named := idWord.MatchString(c.Name) || own.namedID && strings.HasSuffix(strings.ToLower(c.Name), "id") // a column such as order_number may be a count
 		hasIDs := named && !own.numbers.fraction && len(own.seen) >= many
 		switch {
 		case !hasIDs || c.Use != AsNumber || c.forced:

@@ -23,17 +23,17 @@ type Knowledge struct {
 	declared []declared.Column
 	Columns  []client.Column
 	Edition  int64
-	Kinds    bool // whether it knows its columns, as in edition 2
+	Kinds    bool // whether the model knows the kinds of its columns, as in edition 2
 	Guessing bool // whether it takes guessed kinds and weights
 	Gaps     bool // whether a gap in a series is an anomaly to it
 	Reasons  bool // whether it gives reasons for anomalies
 	Labels   []string
 
 	Declarable  bool // whether its configuration can get the kinds of the columns: not with edition 1 or columns of its own
-	Recommended bool // whether that has nothing but the recommended method, in any edition, with any columns, and with or without its network
+	Recommended bool // whether the configuration has only the recommended method, in any edition, with any columns, with or without its network
 
-	Probabilities bool // the scores of a classifier are probabilities
-	LogOdds       bool // their softmax is, after the model's factor unless it is guessing
+	Probabilities bool // whether a classifier's scores are probabilities
+	LogOdds       bool // whether the softmax of the scores is a probability, after scaling by the model's factor unless it is Guessing
 }
 
 // Configured returns what the configuration of a type of model says.
@@ -80,7 +80,7 @@ func (k *Knowledge) Names() (all []string) {
 	return all
 }
 
-// Inputs returns those of some keys whose values the model has learned, and uses.
+// Inputs returns the keys, among the given ones, whose values the model has learned and uses.
 func (k *Knowledge) Inputs(keys []string) (inputs []string) {
 	for _, c := range k.Columns {
 		if isInput(c) && slices.Contains(keys, c.Key) {
@@ -133,7 +133,7 @@ func (k *Knowledge) checkLabel(s *schema) error {
 	return nil
 }
 
-// Forms describes the values that the model has learned. One of edition 1 would take a converted date for a word.
+// Forms describes the values that the model has learned. A model of edition 1 would take a converted date for a word.
 func (k *Knowledge) Forms() *dataset.Forms {
 	forms := &dataset.Forms{RawTimes: k.Edition == 1, Numbers: map[string]float64{}, Texts: map[string]string{}}
 	for _, c := range k.Columns {
@@ -163,7 +163,7 @@ func (k *Knowledge) indexed() bool {
 		!slices.ContainsFunc(k.declared[1:], func(d declared.Column) bool { return strings.Trim(d.Key, "0123456789") != "" })
 }
 
-// keys returns the key of each column of a table. Those without names have the order of the
+// keys returns the key of each column of a table. Columns without names are taken in the order of the
 // declarations, with or without the label.
 func (k *Knowledge) keys(t *table.Table) ([]string, error) {
 	keys := slices.Clone(t.Names())
@@ -183,7 +183,7 @@ func (k *Knowledge) keys(t *table.Table) ([]string, error) {
 	return keys, nil
 }
 
-// schema returns how to read a table for the model, and warnings about columns that only one of them has.
+// schema returns how to read a table for the model, and warnings about columns that only the table or only the model has.
 func (k *Knowledge) schema(t *table.Table, want Choices) (s *schema, warnings []string, err error) {
 	keys, err := k.keys(t)
 	if err != nil {
@@ -231,7 +231,7 @@ type modelColumn struct {
 	declaration declared.Column
 }
 
-// byKey returns a function that finds the model's column for one of a file, which may be an element of an array.
+// byKey returns a function that finds the model's column for a column of a file, which may be an element of an array.
 func (k *Knowledge) byKey() func(name string) (modelColumn, bool) {
 	all := map[string]modelColumn{}
 	for _, c := range k.Columns {
@@ -249,8 +249,8 @@ func (k *Knowledge) byKey() func(name string) (modelColumn, bool) {
 	}
 }
 
-// kind returns the kind by which the model reads the column. One that was guessed to be useless has
-// the kind of its values, once it has any.
+// kind returns the kind by which the model reads the column. A column that was guessed to be useless has the kind
+// of its values, once it has any.
 func (m modelColumn) kind() cell.Kind {
 	if d := m.declaration; d.Kind != cell.Unknown && (!d.Guessed || d.Kind != cell.Ignored || m.Count == 0) {
 		return d.Kind
@@ -261,7 +261,7 @@ func (m modelColumn) kind() cell.Kind {
 	return cell.Unknown
 }
 
-// adopt makes the column of a file be read as the model's.
+// adopt makes a file's column be read in the same way as the model's column.
 func (c *Column) adopt(own modelColumn, s *stats, separator byte) {
 	d := own.declaration
 	c.rare = c.rare && own.Count == 0
@@ -277,8 +277,8 @@ func (c *Column) adopt(own modelColumn, s *stats, separator byte) {
 	}
 }
 
-// continueWith makes a schema for training read the columns that a model knows as that does,
-// whatever they look like in this file, unless the user has chosen their use.
+// continueWith makes a training schema read the columns that the model knows in the model's way, whatever they
+// look like in this file, unless the user has chosen their use.
 func (k *Knowledge) continueWith(s *schema, separator byte) {
 	find := k.byKey()
 	for i := range s.Columns {
@@ -368,8 +368,8 @@ func useOf(kind cell.Kind) string {
 	return asItComes
 }
 
-// Learned returns the columns that the model has learned, as dataset.Options has them. It is empty but not nil for a
-// model that records none: to that, a feature without a value has always been a word.
+// Learned returns the columns that the model has learned, in the form of dataset.Options. It is empty but not nil
+// for a model that records no columns, which takes a feature without a value for a word.
 func (k *Knowledge) Learned() map[string]bool {
 	all := map[string]bool{}
 	for _, c := range k.Columns {

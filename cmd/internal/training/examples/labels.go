@@ -41,8 +41,8 @@ func newKnownLabels(labels []string) knownLabels {
 	return k
 }
 
-// valueOf returns the same text for all spellings of a number, a boolean or a name. Those of a name differ in case, Unicode
-// form, blanks or a final period. The case of a single letter counts, as it does in the genotypes Aa and AA.
+// valueOf returns the same text for all spellings of a number, a boolean or a name. The spellings of a name may differ in
+// case, Unicode form, blanks or a final period. The case of a single letter counts, as it does in the genotypes Aa and AA.
 func valueOf(label string) string {
 	if x, ok := cell.Bool([]byte(label)); ok {
 		return display.Number(x)
@@ -98,8 +98,8 @@ func (c *Converter) labelOf(v *dataset.Value) string {
 	return label
 }
 
-// sharedLabel is labelOf with one string for all rows that have the same spelling. That stays in the
-// processor's cache, and does not keep the row in memory.
+// sharedLabel is like labelOf, but interns the string for all rows with the same spelling. The interned string
+// stays in the processor's cache, and does not keep a row in memory.
 func (c *Converter) sharedLabel(v *dataset.Value) string {
 	if v.Kind == dataset.Number {
 		return c.labelOf(v)
@@ -181,7 +181,7 @@ func (c *Converter) checkList(line int, label string) error {
 		c.Where(line), display.Cut(label, 40))
 }
 
-// checkLists returns the first such error of the rows in memory, before any is learned.
+// checkLists applies checkList to the rows in memory before any is learned, and returns the first error.
 func (c *Converter) checkLists() error {
 	if !c.Format().Sparse() || c.Label == noLabel {
 		return nil

@@ -21,7 +21,7 @@ type sighting struct {
 	label int
 }
 
-// place orders numbers, and puts texts and missing values before them.
+// place returns a sort key that orders numbers, and puts texts and missing values before them.
 func (s sighting) place() float64 {
 	if s.isNumber {
 		return s.number
@@ -35,7 +35,7 @@ func (c *Column) isInput() bool { return c.Use == AsNumber || c.Use == asText ||
 // leaks returns warnings about the columns that alone determine the label in a sample of the rows in memory,
 // unless there is no other column.
 func (c *Converter) leaks() (all []string) {
-	const values, rows = 500_000, 5000 // that are examined at most
+	const values, rows = 500_000, 5000 // the most values and rows that are examined
 	inputs := slices.DeleteFunc(slices.Clone(c.Columns), func(column Column) bool { return !column.isInput() })
 	if c.Label == noLabel || len(inputs) < 2 || len(c.Columns) > manyColumns {
 		return nil
@@ -81,7 +81,7 @@ func (c *Converter) leaks() (all []string) {
 			return nil
 		})
 	}
-	_ = examining.Wait() // none fails
+	_ = examining.Wait() // no task returns an error
 	for i, column := range c.Columns {
 		if leaking[i] && len(all) < display.MaxWarnings {
 			all = append(all, fmt.Sprintf("the column %q gives the label away: it alone determines %s in nearly all rows. If it is not known before the label, add --ignore %s",

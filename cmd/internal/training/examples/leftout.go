@@ -29,8 +29,8 @@ func (s *schema) isCounter(i int) bool {
 	return i != s.Label && s.Columns[i].Why == rowNumber && !s.stats[i].id
 }
 
-// keepSome uses counters, and texts that are all different, if there is no other column. Counters need
-// a model that records the kinds of columns, because predict would otherwise leave them out again.
+// keepSome uses counters and all-different texts as inputs if there is no other column. Counters need a model that
+// records the kinds of columns, because predict would otherwise leave them out again.
 func (s *schema) keepSome(kinds bool) {
 	if s.used() {
 		return
@@ -47,7 +47,7 @@ func (s *schema) keepSome(kinds bool) {
 
 // noInput returns the error for a table without a usable column. It says why each is left out.
 func (s *schema) noInput() error {
-	const most = 10 // reasons
+	const most = 10 // the most reasons that are listed
 	text := "there is no column to learn from"
 	if s.Label != noLabel {
 		text = fmt.Sprintf("there is no column to predict %q from", s.Columns[s.Label].Name)
@@ -67,7 +67,7 @@ func (s *schema) noInput() error {
 	return errors.New(text + ": " + strings.Join(reasons, ", "))
 }
 
-// whyUnused says why a column is no input, and which option makes it one.
+// whyUnused says why a column is not an input, and which option makes it one.
 func (c *Column) whyUnused() string {
 	name := display.Cut(c.Name, 40)
 	switch {
@@ -104,7 +104,7 @@ func (c *Converter) missedCounters() (all []string) {
 
 // labelFollowsOrder reports whether the labels of nearby rows differ much less than those of random ones.
 func (c *Converter) labelFollowsOrder() bool {
-	const most = 500 // rows that are examined
+	const most = 500 // the most rows that are examined
 	var truths []Truth
 	for _, row := range c.First.Sample(min(most, len(c.First))) {
 		for i := range row.Values {

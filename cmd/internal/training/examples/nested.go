@@ -24,7 +24,7 @@ func hasBelow(t *table.Table, name string) bool {
 	})
 }
 
-// chosenUses returns the use of each column that the user has chosen one for.
+// chosenUses returns for each column the use that the user has chosen, or "".
 func (s *schema) chosenUses(t *table.Table, want Choices) ([]string, error) {
 	uses := make([]string, len(t.Names()))
 	s.nested = map[string]string{}
@@ -95,8 +95,8 @@ func (s *schema) declareIgnoredObjects(listed map[string]bool) {
 	}
 }
 
-// NewlyIgnored returns the keys that the user has left out, and that a model with some knowledge does not declare as ignored.
-// They include the members of objects that only the model has.
+// NewlyIgnored returns the keys that the user has left out, and that the model that k describes does not declare
+// as ignored. They include the members of objects that only the model has.
 func (s *schema) NewlyIgnored(k *Knowledge) (keys []string) {
 	for _, d := range s.declarations {
 		if d.Kind != cell.Ignored || d.Guessed || d.Target {

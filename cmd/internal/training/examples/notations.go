@@ -10,7 +10,7 @@ import (
 
 // Notations describes how the inputs in a table are written.
 type Notations struct {
-	Columns    []declared.Column // of the times, and of the numbers that are not plain
+	Columns    []declared.Column // the declarations of the times, and of the numbers that are not plain
 	Ambiguous  map[string]string // an example from each column for which learn would need an option
 	OtherZones map[string]string // by column: a zone that fits the times as well as the declared one
 }
@@ -19,7 +19,7 @@ type Notations struct {
 func FindNotations(t *table.Table) Notations {
 	want := Choices{kinds: true, guessing: true}
 	s := emptySchema(t, want)
-	s.Label = len(t.Names()) // it is not in the table
+	s.Label = len(t.Names()) // the label is not in the table
 	s.stats = gather(t, s.Label, want)
 	for i, name := range t.Names() {
 		s.Columns = append(s.Columns, newColumn(name, "", &s.stats[i], true))
@@ -37,7 +37,7 @@ func FindNotations(t *table.Table) Notations {
 
 	for i, c := range s.Columns {
 		switch own := &s.stats[i]; {
-		case !own.varies && own.present > 1: // learn would leave it out
+		case !own.varies && own.present > 1: // learn would leave out a constant column
 		case c.otherZone != nil:
 			n.OtherZones[c.Name] = c.otherZone.String()
 		case c.Use == AsNumber && own.otherScale() != "":

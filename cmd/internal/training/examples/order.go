@@ -13,14 +13,14 @@ type Order struct {
 	Shuffled  bool   `json:"shuffled"`
 	OrderedBy string `json:"ordered_by,omitempty"` // the column of times whose order the shuffled rows had
 
-	Sorted bool `json:"-"` // by the label
-	Kept   bool `json:"-"` // as the user wants
+	Sorted bool `json:"-"` // whether the rows are sorted by the label
+	Kept   bool `json:"-"` // whether the user has asked to keep the order
 
 	ForHistory bool `json:"-"` // whether it is kept for the history of ids
 }
 
-// Arrange calls takeTests, which may hold out rows, and shuffles the others unless keep is set: if they are sorted
-// by their label, or with always. A test has the last rows of the file, unless these would have only some of the labels.
+// Arrange calls takeTests, which may hold out rows. Unless keep is set, it then shuffles the other rows if they are
+// sorted by their label, or if always is set. A test has the last rows of the file, unless these would lack some labels.
 func (c *Converter) Arrange(keep, always bool, takeTests func() error) (Order, error) {
 	may := Supervised(c.Type) && c.Whole && !keep
 	o := Order{Kept: keep, Sorted: Supervised(c.Type) && c.sorted()}
@@ -44,7 +44,7 @@ func (c *Converter) Arrange(keep, always bool, takeTests func() error) (Order, e
 	return o, nil
 }
 
-// timeOrder returns the name of a column of times in whose order the rows in memory are, or "".
+// timeOrder returns the name of a column of times by which the rows in memory are sorted, or "".
 func (c *Converter) timeOrder() string {
 	times := c.sampledTimes()
 	for i, column := range c.Columns {
@@ -97,16 +97,15 @@ func (c *Converter) sorted() bool {
 				falling++
 			}
 		}
-		if 10*changes > len(c.First) || 100*min(rising, falling) > len(c.First) { // the other rows cannot make up for it
+		if 10*changes > len(c.First) || 100*min(rising, falling) > len(c.First) { // the remaining rows cannot change the result
 			return false
 		}
 	}
 	return sorted(labels) || ordered(values)
 }
 
-// sorted reports whether the labels of successive rows are so rarely different that
-// the rows must be sorted by them: in less than a tenth of the cases that there
-// would be in random order.
+// sorted reports whether the rows must be sorted by their labels: successive labels differ less than a tenth as
+// often as they would in random order.
 func sorted(labels []string) bool {
 	counts, changes := make(map[string]float64), 0.0
 	for i, label := range labels {

@@ -8,7 +8,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/dataset/table"
 )
 
-// keysByPosition is keys for a table without names.
+// keysByPosition is like keys for a table without column names.
 func (k *Knowledge) keysByPosition(t *table.Table) ([]string, error) {
 	keys := slices.Clone(t.Names())
 	columns := k.declaredPositions(t)

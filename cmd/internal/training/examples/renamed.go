@@ -10,7 +10,8 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cell"
 )
 
-// renamed returns an error if a table both lacks columns that nearly all learned rows had, and has unknown ones.
+// renamed returns an error if a table both lacks columns that nearly all learned rows had, and has unknown
+// columns, which suggests that they were renamed.
 func renamed(lacking, unknown []string) error {
 	if len(lacking) == 0 || len(unknown) == 0 {
 		return nil
@@ -53,7 +54,7 @@ func (k *Knowledge) compareNames(s *schema, t *table.Table) ([]string, error) {
 // renames finds the records of a topic in which a column seems to have another name.
 type renames struct {
 	required []string        // the inputs that all learned rows had
-	further  map[string]bool // the unknown names that are none of those, such as that of a request's id
+	further  map[string]bool // unknown names that are known not to be renamed inputs, such as a request's id
 }
 
 // newRenames returns nil if a model has learned too few rows to show which columns they always have.

@@ -24,17 +24,17 @@ var ErrOneLabel = errors.New("there is nothing to learn")
 // schema is how the rows of a file become examples.
 type schema struct {
 	Columns []Column
-	Label   int // its index, or noLabel
+	Label   int // the index of the label's column, or noLabel
 	Type    string
-	Reason  string // that type; empty if the user has chosen it
-	Advice  string // what to do if it is wrong
+	Reason  string // why this type was chosen; empty if the user has chosen it
+	Advice  string // what to do if the type is wrong
 	byName  map[string]int
 	missing []string // the marks for missing values; nil for the usual ones
 	zeros   []string // numbers that are 0 if a row in a sparse format omits them
-	stats   []stats  // of the columns in the first rows
-	Sampled int      // the rows that most stats are from, if they are a sample
+	stats   []stats  // the statistics of each column in the first rows
+	Sampled int      // the size of the sample that most stats are from, if they are from a sample
 
-	weight   int  // the index of that column, or noLabel
+	weight   int  // the index of the column with the weights, or noLabel
 	time     int  // the index of the column of --time, or noLabel
 	guessing bool // as in Choices
 
@@ -56,10 +56,10 @@ type Choices struct {
 	History               []string // the columns of ids that get a history
 	Missing               []string
 	Decimal               string // "point", "comma" or empty
-	Zone                  string // of all times, NoZone, or empty to infer it for each column
+	Zone                  string // the time zone of all times, NoZone, or empty to infer it for each column
 	Dates                 dates.Option
 	Time                  string // a column that has times, whatever it looks like
-	Type                  string // of the model, or empty
+	Type                  string // the type of the model, or empty
 	Server                string // the type of the server or the model file; empty for a new model
 	kinds                 bool   // whether the model knows the kinds of columns, as in edition 2
 	guessing              bool   // whether it takes guessed kinds and weights, as in edition 3
@@ -111,7 +111,7 @@ func newSchema(t *table.Table, want Choices) (*schema, error) {
 		s.Sampled = n
 	}
 	for i, name := range names {
-		// What has been constant so far may change later, and that is what anomalies are.
+		// A column that has been constant so far may change later, and such a change is an anomaly.
 		c := newColumn(name, uses[i], &s.stats[i], t.Paused || typ == "anomaly" || want.continues)
 		if t.Endless && c.Why != "" { // other consumers, with other first rows, must learn the same columns
 			c.Use, c.Why = asItComes, ""
@@ -149,7 +149,7 @@ func newSchema(t *table.Table, want Choices) (*schema, error) {
 	return s, s.decide(&s.stats[s.Label], want, t)
 }
 
-// countMissing sets the share of missing values of each column. A feature that a sparse format omits is none.
+// countMissing sets the share of missing values of each column. A feature that a sparse format omits does not count as missing.
 func (s *schema) countMissing(sparse bool) {
 	for i := range s.Columns {
 		c, own := &s.Columns[i], &s.stats[i]
@@ -185,7 +185,7 @@ func (s *schema) findLabel(t *table.Table, label string, needed bool) (names []s
 	return names, err
 }
 
-// ErrNoLabels ends the error for a table in which no row has a label.
+// ErrNoLabels is the end of the error message for a table in which no row has a label.
 var ErrNoLabels = errors.New("is empty")
 
 // decide chooses the type of the model.
@@ -263,7 +263,7 @@ func (s *schema) find(t *table.Table, name string) (int, error) {
 	return 0, fmt.Errorf("%s. %s", text, list(t))
 }
 
-// similar returns the index of the only name that differs from one at most in case and Unicode form.
+// similar returns the index of the only name that differs from name at most in case and Unicode form.
 func similar(name string, names []string) (int, bool) {
 	name = fold(name)
 	return only(names, func(other string) bool { return fold(other) == name })
@@ -289,7 +289,7 @@ func only(names []string, matches func(string) bool) (int, bool) {
 // onlyText returns the column with texts, if there is only one. In a table without
 // names, this is what the name of a label must mean.
 func onlyText(t *table.Table) (index int, ok bool) {
-	texts := make([]int, len(t.Names())) // texts more than numbers
+	texts := make([]int, len(t.Names())) // for each column, how many more texts than numbers it has
 	for _, row := range t.First.All {
 		for _, v := range row.Values {
 			if _, number := parse(cell.Point, v.Text); number || v.Kind == dataset.Number {

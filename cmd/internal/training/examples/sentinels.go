@@ -56,7 +56,7 @@ func (c *Converter) checkTarget(k *Knowledge) error {
 		return nil
 	}
 
-	const widths = 4 // of the other values' range
+	const widths = 4 // in multiples of the range of the other values
 	label := int32(c.Label)
 	for _, x := range c.sentinelCandidates(c.Label) {
 		values := map[int32][]float64{label: nil}
@@ -120,7 +120,7 @@ func (c *Converter) sampleNumbers(byColumn map[int32][]float64) {
 	}
 }
 
-// standsApart reports whether the gap between an extreme and the other values is far wider than those among them.
+// standsApart reports whether the gap between an extreme and the other values is far wider than the gaps among those.
 func standsApart(extreme float64, values []float64) bool {
 	others := slices.Compact(slices.Sorted(slices.Values(values)))
 	others = slices.DeleteFunc(others, func(x float64) bool { return x == extreme })
@@ -135,7 +135,7 @@ func standsApart(extreme float64, values []float64) bool {
 		return others[0]-extreme > 5*width/float64(n-1)
 	}
 
-	// A monthly rent among a bank's other debits is frequent and extreme, too, but of their magnitude.
+	// A monthly rent among a bank's other debits is frequent and extreme, too, but has the same magnitude as they do.
 	gap := max(others[0]-extreme, extreme-others[n-1])
 	return gap > width
 }

@@ -22,7 +22,7 @@ type sorter struct {
 	order       []int
 }
 
-// append appends a list with some pairs.
+// append appends the pairs as a list, sorted by key.
 func (s *sorter) append(b []byte, p pairs) []byte {
 	s.keys, s.pairs = s.keys[:0], s.pairs[:0]
 	r := mpack.NewReader(p.b)

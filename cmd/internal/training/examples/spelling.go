@@ -11,9 +11,9 @@ import (
 
 // evidence is what the values of a column say about their spelling.
 type evidence struct {
-	unit          string           // the most frequent one
-	point, comma  int              // values that are numbers only with this decimal mark
-	ambiguous     string           // a value that is a number with either, such as 1.500 or 1,500
+	unit          string           // the most frequent unit
+	point, comma  int              // how many values are numbers only with this decimal mark
+	ambiguous     string           // a value that is a number with either mark, such as 1.500 or 1,500
 	commas, marks bool             // whether a number has a comma, and whether one has any mark
 	sizes         map[string]sizes // by unit
 }
@@ -52,7 +52,7 @@ func evidenceOf(s *stats) (e evidence) {
 		}
 	}
 	if e.unit == "" {
-		e.sizes = nil // nothing compares them, and a table can have very many columns
+		e.sizes = nil // freed because nothing compares the sizes, and a table can have very many columns
 	}
 	if 2*numbers < all {
 		return evidence{}
@@ -76,8 +76,8 @@ func (e *evidence) add(number string, n int) {
 	}
 }
 
-// spell sets the spellings of a table's columns. A column that does not show its decimal mark has that
-// of the others. decimal is the mark that the user has chosen, or empty.
+// spell sets the spellings of a table's columns. A column that does not show its decimal mark gets the mark of the
+// other columns. decimal is the mark that the user has chosen, or empty.
 func spell(all []stats, separator byte, decimal string) {
 	columns := make([]evidence, len(all))
 	point, comma := false, false
@@ -111,13 +111,14 @@ func spell(all []stats, separator byte, decimal string) {
 	}
 }
 
-// spellForDeclarations chooses the spellings that predict could not find again without a declaration: percentages as fractions,
-// and times of day as seconds. That of a label is not declared, and an anomaly detector would see a jump at each midnight.
+// spellForDeclarations chooses the spellings that predict could not find again without a declaration: percentages
+// as fractions, and times of day as seconds. It leaves out a label, whose spelling is not declared, and an anomaly
+// detector's times of day, which would jump at each midnight.
 func spellForDeclarations(all []stats, label int, typ string) {
 	for i := range all {
 		s := &all[i]
 		plain, signed := s.sizes[""].high, s.sizes["%"].high
-		likePoints := plain > signed/10 || likePercentagePoints(signed/100) // as if only the sign were lacking
+		likePoints := plain > signed/10 || likePercentagePoints(signed/100) // as if only the percent sign were missing
 		if i != label && s.spelling.Unit == "%" && !likePoints && len(all) <= manyColumns {
 			s.spelling.Unit = ""
 		}
@@ -133,8 +134,8 @@ func (s *stats) hasClocks() bool {
 	return varied && s.mostly(s.clocks)
 }
 
-// reread returns how to read a learned column in another file, which may have another decimal mark. If that
-// file does not show its mark, it has the learned one, unless that does not suit its separator or its numbers.
+// reread returns how to read a learned column in another file, which may have another decimal mark. If that file
+// does not show its mark, the learned mark applies, unless it does not suit its separator or its numbers.
 func (s *stats) reread(learned cell.Spelling, separator byte) cell.Spelling {
 	learned.Dates = s.dates.reread(learned.Dates)
 
@@ -166,7 +167,7 @@ func (s *schema) checkMarks() error {
 	return nil
 }
 
-// parse returns the number that a text stands for in a notation. Codes such as 007 are no numbers.
+// parse returns the number that a text stands for in a notation. Codes such as 007 are not numbers.
 func parse(n cell.Notation, text string) (float64, bool) {
 	if isCode(text) {
 		return 0, false

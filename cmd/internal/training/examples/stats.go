@@ -20,7 +20,7 @@ type stats struct {
 	rows, present int
 	placeholders  int // values such as "-", which are missing among numbers and times
 	marks         int // values such as "unknown" among many different numbers
-	times         int // in ISO 8601
+	times         int // times in ISO 8601
 	otherDates    int
 	clocks        int // times of day and durations
 	periods       int // weeks, months and quarters
@@ -30,25 +30,25 @@ type stats struct {
 	example       string
 	first         dataset.Value
 	varies        bool // whether a value differs from the first
-	repeats       int  // of values, until maxSeen are counted
+	repeats       int  // how many values were duplicates, counted until there are maxSeen different ones
 	id            bool // whether its name says that its values are ids
-	namedID       bool // whether it also says so of values that repeat
+	namedID       bool // whether its name says so clearly that this also holds if values repeat
 	namedPeriod   bool // whether its name says that it counts periods
 	predicts      bool // whether it is an input of a model that has a label and records its columns
 	counted       bool // whether different values are counted even if the file declares them as numbers
-	categorical   bool // whether the file says so
+	categorical   bool // whether the file declares the column as categorical
 	guessing      bool // as in Choices
 
 	spelling  cell.Spelling
 	wide      bool             // whether a value has full-width digits or signs
-	narrows   bool             // whether these are read like those of ASCII
+	narrows   bool             // whether full-width characters are read like their ASCII forms
 	decided   bool             // whether the file or the user says which decimal mark it has
 	ambiguous string           // a number whose value depends on a decimal mark that had to be guessed
 	sizes     map[string]sizes // by unit
 	either    string           // a number that is valid with either decimal mark
 	numbers   span
 	typed     bool // whether the file declares a value as a number
-	strings   int  // numbers that the file stores as strings
+	strings   int  // how many numbers the file stores as strings
 	rare      bool // whether it is from a sparse format, and gets no zeros
 	zeros     bool // whether a number is 0
 	last      float64
@@ -74,8 +74,8 @@ func examined(t *table.Table, want Choices) int {
 	return sampleSize
 }
 
-// needsAllRows reports whether a sample may mislead: if the column is rare or constant in it, or
-// looks like ids. Those may repeat in successive rows, of which the sample has only one.
+// needsAllRows reports whether a sample may mislead: if the column is rare or constant in it, or looks like ids.
+// Ids may repeat in successive rows, of which the sample would have only one.
 func (s *stats) needsAllRows() bool {
 	x, number := cell.Point.Parse(s.example)
 	ids := s.repeats == 0 && !s.words && s.times == 0 && (s.id || !number || math.Abs(x) >= cell.MaxExact)
@@ -89,7 +89,7 @@ func gather(t *table.Table, label int, want Choices) []stats {
 		name := t.Names()[i]
 		s := stats{rows: rows, categorical: t.Categorical(i), guessing: want.guessing, predicts: want.kinds && label != noLabel}
 
-		// A model of edition 1 does not record what it has left out, so that must follow from the same names in every release.
+		// A model of edition 1 does not record which columns it has left out, so the rule for their names must never change.
 		s.namedID = want.kinds && namesID(name)
 		s.namedPeriod = s.predicts && periodName.MatchString(name)
 		isIndex := i == 0 && t.Named() && name == "column1" // pandas and R leave the name of their index empty
@@ -138,8 +138,8 @@ func gather(t *table.Table, label int, want Choices) []stats {
 	return all
 }
 
-// visit passes on the values of some columns in n rows of a table, each with the distance of its row from the one before.
-// f is called concurrently for different columns.
+// visit calls f with the values of the wanted columns in n rows of a table, each with the distance of its row from
+// the previous one. f is called concurrently for different columns.
 func visit(t *table.Table, n int, wanted func(column int) bool, f func(v *dataset.Value, gap int)) {
 	var chosen []int
 	for i := range t.Names() {
@@ -153,7 +153,7 @@ func visit(t *table.Table, n int, wanted func(column int) bool, f func(v *datase
 		}
 		return
 	}
-	const mostWorkers, leastColumns = 4, 4 // each worker splits all rows
+	const mostWorkers, leastColumns = 4, 4 // more workers gain little, because each one splits all rows
 	workers := min(runtime.GOMAXPROCS(0), mostWorkers)
 	var visiting sync.WaitGroup
 	for columns := range slices.Chunk(chosen, max((len(chosen)+workers-1)/workers, leastColumns)) {
@@ -183,8 +183,8 @@ func visitColumns(t *table.Table, n int, columns []int, f func(v *dataset.Value,
 type span struct {
 	n           int
 	low, high   float64
-	lows, highs int  // how often these occur
-	fraction    bool // whether one is not an integer
+	lows, highs int  // how often low and high occur
+	fraction    bool // whether any number is not an integer
 }
 
 func (s *span) add(x float64) {
@@ -248,7 +248,7 @@ func (s *stats) add(v *dataset.Value) {
 	}
 }
 
-// examine returns the tally of a value that has not been seen, and keeps it if there is room, already counted.
+// examine returns the tally of a new value, with a count of 1, and keeps it if there is room.
 func (s *stats) examine(key, text string) tally {
 	s.words = s.words || strings.ContainsFunc(text, separates)
 	s.wide = s.wide || cell.Narrow(text) != text
@@ -277,8 +277,8 @@ func (s *stats) mayHaveNumbers() bool {
 	return s.typed || len(s.seen) == maxSeen
 }
 
-// hasNarrowNumbers reports whether enough values are numbers in the digits of ASCII to read the full-width ones, too.
-// A stored model of edition 1 has learned other such columns as texts. It does not record that, so the rule must find the same.
+// hasNarrowNumbers reports whether enough values are numbers in the digits of ASCII to read the full-width ones, too. A
+// stored model of edition 1 has learned other such columns as texts. It does not record that, so this rule must never change.
 func (s *stats) hasNarrowNumbers() bool {
 	narrow, all := 0, 0
 	for value, t := range s.seen {
@@ -294,7 +294,7 @@ func (s *stats) hasNarrowNumbers() bool {
 	return narrow > 0 && float64(narrow) >= usual*float64(all)
 }
 
-// number returns the number that a text is in the column's spelling. Codes and booleans are none.
+// number returns the number that a text is in the column's spelling. Codes and booleans are not numbers.
 func (s *stats) number(text string) (float64, bool) {
 	if s.narrows {
 		text = cell.Narrow(text)
@@ -305,14 +305,14 @@ func (s *stats) number(text string) (float64, bool) {
 	return s.spelling.Number([]byte(text))
 }
 
-// separates reports whether a text with a character can have several words: because
-// it is a space, or of a script without spaces, such as Japanese.
+// separates reports whether a character shows that a text can have several words: it is a space, or belongs to a
+// script without spaces, such as Japanese.
 func separates(r rune) bool { return r == ' ' || r >= 0x0e00 }
 
 // addNumber counts a value if it is a number. gap is the distance of its row from the one before.
 func (s *stats) addNumber(v *dataset.Value, gap int) {
 	x, ok := v.Number, v.Kind == dataset.Number
-	isClock := !ok && s.spelling.Notation == cell.Clock // every format stores those as strings
+	isClock := !ok && s.spelling.Notation == cell.Clock // every format stores times of day as strings
 	if v.Kind == dataset.Unknown || v.Kind == dataset.String || isClock {
 		x, ok = s.number(v.Text)
 	}
@@ -323,7 +323,7 @@ func (s *stats) addNumber(v *dataset.Value, gap int) {
 	if v.Kind == dataset.String && !isClock {
 		s.strings++
 	}
-	if x-s.last == float64(gap) { // adding the gap to a long id would not change it
+	if x-s.last == float64(gap) { // subtracts, because adding the gap to a long id would be lost to rounding
 		s.steps++
 	}
 	s.last, s.zeros = x, s.zeros || x == 0

@@ -5,8 +5,8 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cell"
 )
 
-// WithTexts returns options by which the formats of texts have the model's columns. If the model can use such
-// input, it is also read so after it was refused as a table.
+// WithTexts returns options with which the text formats get the model's column names. If the model can use texts,
+// input that is refused as a table is then read as texts.
 func (k *Knowledge) WithTexts(o dataset.Options) dataset.Options {
 	var inputs, texts, categories []string
 	for _, c := range k.Columns {

@@ -19,7 +19,7 @@ type sizes struct {
 	example string
 }
 
-// with returns the sizes with a further value, which has a number.
+// with returns the sizes after adding a value. number is the numeric part of the value.
 func (s sizes) with(value, number string) sizes {
 	x, ok := cell.Grouped.Parse(number)
 	if !ok {
@@ -35,7 +35,7 @@ func (s sizes) with(value, number string) sizes {
 // likePercentagePoints reports whether numbers up to a maximum are more likely percentages without their sign than fractions.
 func likePercentagePoints(highest float64) bool { return 10 < highest && highest <= 100 }
 
-// multipliers abbreviate thousands and millions. B is missing, because it also ends the numbers of houses.
+// multipliers abbreviate thousands and millions. B is missing, because it also ends house numbers.
 var multipliers = []string{"k", "K", "M", "万", "億"}
 
 // isMultiplied reports whether the unit of some numbers is a multiplier that sets them apart from others.
@@ -47,7 +47,7 @@ func isMultiplied(unit string, own sizes, otherUnit string, other sizes) bool {
 
 // otherScale returns a value that is not on the scale of the column's unit, although it has no unit or only a multiplier, or "".
 func (s *stats) otherScale() string {
-	const fewest = 3 // different values, which are no typos
+	const fewest = 3 // fewer different values could be typos
 	unit, own := s.spelling.Unit, s.sizes[s.spelling.Unit]
 	if unit == "" || cell.IsCurrency(unit) {
 		return ""
@@ -82,7 +82,7 @@ func scalesError(column, one, other string) error {
 		"If the letters do not change a number, add --number %[4]s; for codes, add --text %[4]s", column, one, other, shell.Quote(column))
 }
 
-// scales is checkUnits for a topic, whose first records show nothing about the later ones.
+// scales does the work of checkUnits for a topic, whose first records show nothing about the later ones.
 type scales struct {
 	settled []string // the columns of --number and --text
 	columns []scale  // by the table's column
@@ -103,7 +103,7 @@ func (c *Converter) watchScales(want Choices) {
 	c.scales = &scales{settled: slices.Concat(want.Numbers, want.Text)}
 	c.addTargets()
 	for _, row := range c.First.All {
-		_ = c.checkScales(row) // each is checked again when it is encoded
+		_ = c.checkScales(row) // errors are ignored, because each row is checked again when it is encoded
 	}
 	c.Reset()
 }
@@ -126,7 +126,7 @@ func (c *Converter) checkScales(row dataset.Row) (err error) {
 	return err
 }
 
-// add counts a value. If that has a multiplier, add returns an earlier number on another scale, if there is one.
+// add counts a value. If the value has a multiplier, add returns an earlier number on another scale, if there is one.
 func (s *scale) add(v *dataset.Value) string {
 	x, isPlain := v.Number, v.Kind == dataset.Number
 	if !isPlain {

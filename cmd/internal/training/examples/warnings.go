@@ -18,11 +18,10 @@ type problems []problem
 type problem struct {
 	column      *Column
 	count, line int
-	example     string // in that line
+	example     string // the value in that line
 	kept        bool   // whether the model gets the values all the same
 }
 
-// add counts a value.
 func (p *problems) add(c *Column, line int, value string, kept bool) {
 	i := slices.IndexFunc(*p, func(x problem) bool { return x.column == c })
 	if i < 0 && len(*p) < display.MaxWarnings {
@@ -78,7 +77,7 @@ func (s *schema) storedAsStrings() (all []string) {
 // Mismatches returns warnings about the columns that only the schema has, or only the table.
 func (c *Converter) Mismatches() []string { return columnWarnings(c.mismatches()) }
 
-// mismatches returns the names of these columns.
+// mismatches returns the names of the columns that only the schema has, and of those that only the table has.
 func (c *Converter) mismatches() (lacking, extra []string) {
 	if c.Format().Sparse() {
 		return nil, nil

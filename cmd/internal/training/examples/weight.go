@@ -41,7 +41,7 @@ func (k *Knowledge) weightOf(t *table.Table, chosen string, ignored []string, fi
 	own, err := s.find(t, key)
 	if chosen == "" {
 		if err != nil {
-			return "", nil // so all rows have the weight 1
+			return "", nil // all rows then have the weight 1
 		}
 		return key, nil
 	}
@@ -51,7 +51,7 @@ func (k *Knowledge) weightOf(t *table.Table, chosen string, ignored []string, fi
 	return chosen, nil
 }
 
-// findWeight sets the column of weights, if there is a name, and its use.
+// findWeight sets the named column as the weights, and records that use. It does nothing if the name is empty.
 func (s *schema) findWeight(t *table.Table, name string, uses []string) (err error) {
 	if name == "" {
 		return nil

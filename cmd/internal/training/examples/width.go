@@ -9,10 +9,10 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cell"
 )
 
-// maxWidth returns how many inputs a row may have in a process with some room for tables. Each column has statistics there, and
-// with newModel also its part of that.
+// maxWidth returns how many inputs a row may have, given the bytes available for tables. Each column needs memory
+// for its statistics, and with newModel also for its part of the model.
 func maxWidth(room int, newModel bool) int {
-	perColumn := 1500 // bytes
+	perColumn := 1500 // in bytes
 	if newModel {
 		perColumn = 4200
 	}

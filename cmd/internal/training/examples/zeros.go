@@ -13,13 +13,13 @@ import (
 // as "sparse", so that the model adds those that a request omits. A rare one never has any, and the model learns its
 // absence, which takes less time.
 
-// dense is the share of the rows in a sparse format from which on a column gets its zeros.
+// dense is the share of a sparse table's rows that must have a column for it to get its zeros.
 const dense = 0.25
 
 // addZeros chooses the dense columns of a table in a sparse format, and counts their zeros. With
 // every, all columns of numbers are dense.
 func addZeros(all []stats, every bool) {
-	for i := 1; i < len(all); i++ { // after the label
+	for i := 1; i < len(all); i++ { // column 0 is the label
 		s := &all[i]
 		s.rare = float64(s.numbers.n) < dense*float64(s.rows) && (!every || s.numbers.n == 0)
 		if !s.rare && s.present < s.rows {
@@ -29,9 +29,9 @@ func addZeros(all []stats, every bool) {
 	}
 }
 
-// listZeros sets the dense columns of a schema: in a table of another format, those that most rows have.
-// If all columns are rare, the most frequent one becomes dense. Otherwise the counts of a model would not
-// show that the others are rare.
+// listZeros sets the dense columns of a schema: in a table that is not in a sparse format, the columns that most
+// rows have. If all columns are rare, the most frequent one becomes dense. Otherwise the counts of a model would
+// not show that the others are rare.
 func (s *schema) listZeros(sparse bool) {
 	top := -1
 	for i, c := range s.Columns {
@@ -53,7 +53,7 @@ func (s *schema) listZeros(sparse bool) {
 	}
 }
 
-// zeros returns the dense columns of a model. One that most data had is rare all the same if none had a 0.
+// zeros returns the dense columns of a model. A column that most data had still counts as rare if none of them had a 0.
 func (k *Knowledge) zeros() (keys []string) {
 	most := k.Examples()
 	for _, c := range k.Columns {
@@ -67,7 +67,7 @@ func (k *Knowledge) zeros() (keys []string) {
 // maxRare is how many rare columns are declared.
 const maxRare = 5000
 
-// dropZeros marks the columns of a schema that a model has learned as rare ones, but beyond those that it declares.
+// dropZeros marks as rare the columns of a schema that the model has learned as rare without declaring them.
 func (k *Knowledge) dropZeros(s *schema) {
 	if len(k.declared) <= maxRare || !slices.ContainsFunc(k.declared, omitsZeros) {
 		return

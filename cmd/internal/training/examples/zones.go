@@ -17,8 +17,8 @@ const NoZone = "none"
 // zoneEvidence has the zones that agree with the offsets of all times of a column so far.
 type zoneEvidence struct {
 	started  bool
-	named    *time.Location // by the file; may be nil
-	fixed    *time.Location // the offset of all times; may be nil
+	named    *time.Location // the zone that the file names; may be nil
+	fixed    *time.Location // the offset that all times share; may be nil
 	seasonal []*time.Location
 }
 
@@ -53,7 +53,7 @@ func (e *zoneEvidence) start(first time.Time) {
 		e.fixed, _ = cell.ZoneNamed(first.Format("-07:00"))
 	}
 	for _, name := range declared.SeasonalZones {
-		zone, _ := cell.ZoneNamed(name) // the program embeds them
+		zone, _ := cell.ZoneNamed(name) // cannot fail, because the program embeds the zones
 		e.seasonal = append(e.seasonal, zone)
 	}
 }
@@ -87,7 +87,8 @@ func inferZone(t *table.Table, column int, notation cell.DateNotation) (zone, al
 	return evidence.zone()
 }
 
-// chooseZones sets the zones of the columns of times for a new model. Without labels, it infers none: those models compare instants.
+// chooseZones sets the zones of the columns of times for a new model. Without labels, it infers none: unsupervised
+// models only compare instants.
 func (s *schema) chooseZones(t *table.Table, chosen string, supervised bool) {
 	for i := range s.Columns {
 		switch c := &s.Columns[i]; {
@@ -114,7 +115,7 @@ func (s *schema) doubtfulZones() (all []string) {
 	return all
 }
 
-// Zone returns the one that the configuration declares for a column, or else UTC.
+// Zone returns the time zone that the configuration declares for a column, or else UTC.
 func (k *Knowledge) Zone(key string) *time.Location {
 	for _, d := range k.declared {
 		if d.Zone != nil && (d.Key == key || d.Key == key[:cell.Base(key)]) {

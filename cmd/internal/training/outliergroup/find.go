@@ -15,8 +15,8 @@ const maxScored = 10_000
 // Group is the rows of a sample that lie far from all others.
 type Group struct {
 	Rows    int      `json:"rows"`
-	Among   int      `json:"among"`   // the rows of the sample
-	Columns []string `json:"columns"` // in which they do
+	Among   int      `json:"among"`   // the number of rows in the sample
+	Columns []string `json:"columns"` // the columns in which the rows are outliers
 	Advice
 }
 
@@ -54,7 +54,7 @@ func (s *Sample) advise(ctx context.Context, m *estimator.Model, members map[int
 	alone, err := s.try(ctx, m, members)
 	alone.RowByRow = series && alone.Found > 0
 
-	// Following a series changes the model, and can leave out no row.
+	// Following a series changes the model, and needs every row.
 	canFollow := series && !m.Remote && len(s.data) <= maxScored
 	if err != nil || !canFollow {
 		return alone, err

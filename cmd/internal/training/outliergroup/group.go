@@ -11,9 +11,9 @@ import (
 )
 
 const (
-	minGroup = 3  // the fewest numbers that are a group
-	maxShare = 20 // at most one number in this many belongs to it
-	minRatio = 2  // how many times farther from the median its numbers are than all others
+	minGroup = 3  // the minimum size of a group
+	maxShare = 20 // at most one in this many numbers belongs to a group
+	minRatio = 2  // how many times farther from the median a group's numbers are than all others
 
 	minLevels = 5 // the fewest different distances among the other numbers; flags and codes have fewer
 

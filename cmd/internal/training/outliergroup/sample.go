@@ -17,7 +17,7 @@ const (
 
 // Sample is the first rows of a table.
 type Sample struct {
-	data  [][]byte // encoded
+	data  [][]byte // the encoded data of the rows
 	bytes int
 }
 
@@ -76,7 +76,7 @@ func (s *Sample) decoded() iter.Seq2[int, *datum.Datum] {
 		var d datum.Datum
 		for i, encoded := range s.data {
 			r := mpack.NewReader(encoded)
-			_ = d.Decode(&r) // a converter has encoded it
+			_ = d.Decode(&r) // cannot fail, because a converter has encoded the datum
 			if !yield(i, &d) {
 				return
 			}

@@ -6,8 +6,8 @@ import "github.com/jubatus/jubatus-go/learner/engines/anomaly/tails"
 type Advice struct {
 	Threshold float64 `json:"threshold,omitempty"`
 	RowByRow  bool    `json:"row_by_row,omitempty"`
-	Found     int     `json:"found"`  // rows of the group
-	Others    int     `json:"others"` // an estimate for a large sample
+	Found     int     `json:"found"`  // alarms among the rows of the group
+	Others    int     `json:"others"` // alarms among the other rows; an estimate for a large sample
 }
 
 // merit is higher for better advice.
@@ -16,15 +16,15 @@ func (a Advice) merit() int {
 	return worth*a.Found - a.Others
 }
 
-// scores are those of the rows of a sample.
+// scores are the anomaly scores of a sample's rows.
 type scores struct {
 	group, others []float64
-	stride        int // for how many rows each of the others stands
+	stride        int // how many rows each scored row outside the group stands for
 }
 
 // advice returns the best threshold from tails.Alarm down to 1, in tenths.
 func (s scores) advice() Advice {
-	var best []Advice // of equal merit
+	var best []Advice // all thresholds with the best merit
 	for tenths := 10 * tails.Alarm; tenths >= 10; tenths-- {
 		switch a := s.at(float64(tenths) / 10); {
 		case len(best) == 0 || a.merit() > best[0].merit():
@@ -40,7 +40,7 @@ func (s scores) advice() Advice {
 	case best[0].Threshold == tails.Alarm:
 		return best[0]
 	}
-	return best[len(best)/2] // which leaves a margin for later rows
+	return best[len(best)/2] // the middle one leaves a margin for later rows
 }
 
 // at returns the effect of a threshold.

@@ -27,12 +27,12 @@ func (s Set) users() []string { return slices.Sorted(maps.Keys(s)) }
 // Holdout has the ratings for a test.
 type Holdout struct {
 	Set
-	// Random says why they are a random sample and not the last rows, or is empty.
+	// Random says why the ratings are a random sample and not the last rows, or is empty.
 	Random string
 }
 
-// HoldOut removes the last share of the ratings and returns them, or a random share if the last ones make no test.
-// repeats is whether the model recommends items again.
+// HoldOut removes the last share of the ratings and returns them, or a random share if the last ones are
+// unsuitable for a test. repeats is whether the model recommends items again.
 func (l *Log) HoldOut(share float64, repeats bool) Holdout {
 	if l.Unordered != "" {
 		return Holdout{l.holdOutRandom(share), "the rows are " + l.Unordered}
@@ -60,7 +60,7 @@ func (l *Log) HoldOut(share float64, repeats bool) Holdout {
 	return Holdout{Set: held}
 }
 
-// holdOutRandom removes a random share of each user's items, always the same, and returns them. Each user keeps at least one.
+// holdOutRandom removes and returns a random but reproducible share of each user's items. Each user keeps at least one.
 func (l *Log) holdOutRandom(share float64) Set {
 	held, random := SetOf(l.Ratings), rand.New(rand.NewPCG(1, 2))
 	for _, user := range held.users() {

@@ -19,7 +19,7 @@ type Rating struct {
 // Log has ratings in the order in which they are learned.
 type Log struct {
 	Ratings []Rating
-	// Unordered says why that is not the order of events, or is empty. The ratings are then grouped by user.
+	// Unordered says why the order is not that of the events, or is empty. The ratings are then grouped by user.
 	Unordered string
 }
 
@@ -128,7 +128,7 @@ func (l Log) Teach(ctx context.Context, to Learner, step func()) error {
 // dataOf returns the data for some ratings of a user. An item that repeats with another or an unknown time goes into a
 // further datum, so that it counts again.
 func dataOf(ratings []Rating) (data []client.Datum) {
-	const atOnce = 1 << 16 // items, which is less than a datum may have
+	const atOnce = 1 << 16 // items per datum, which is below a datum's limit
 	type place struct {
 		datum int
 		time  float64

@@ -26,22 +26,22 @@ type Columns struct {
 // Reader reads the ratings in a table.
 type Reader struct {
 	*table.Table
-	Columns                  Columns // by their names
-	user, item, rating, time int     // their indexes; -1 for none
+	Columns                  Columns // the names of the columns
+	user, item, rating, time int     // the indexes of the columns; -1 for none
 	decimal                  string  // as in examples.Choices
 	dates                    dates.Option
-	notation                 cell.DateNotation // of the times
+	notation                 cell.DateNotation // the notation of the times
 
 	Rows, Skipped, zeros int // so far: the rows with a rating, those that lack a value, and those with the rating 0
 
-	lowest, highest float64 // of a topic's ratings other than 0; both are 0 before the first
+	lowest, highest float64 // the range of a topic's ratings other than 0; both are 0 before the first
 
-	lastTime  float64 // of the previous row
-	backwards int     // the rows whose time is before that
+	lastTime  float64 // the time of the previous row
+	backwards int     // how many rows have an earlier time than the row before
 	inParts   bool    // whether there has been more than one log
 }
 
-// First are the rows that a table of ratings reads ahead, which only have to show its columns.
+// First limits the rows that are read ahead from a table of ratings. They only have to show its columns.
 var First = table.Ahead{Bytes: 4 << 20, Pause: time.Second}
 
 // NewReader finds the columns in a table. Of the choices, only the notations count.
@@ -71,7 +71,7 @@ func NewReader(t *table.Table, want Columns, choices examples.Choices) (r *Reade
 	return r, err
 }
 
-// FirstUser returns that of the first row, before Logs is called.
+// FirstUser returns the user in the first row. It must be called before Logs.
 func (r *Reader) FirstUser() string { return Name(r.First.At(0), r.user) }
 
 // Name returns the text in a column of a row, or "" if it is missing.
@@ -94,8 +94,8 @@ func valueOf(row dataset.Row, column int) *dataset.Value {
 // bytesPerRating includes short names, and a part of the copy that a growing log needs.
 const bytesPerRating = 80
 
-// Logs calls a function with the ratings of up to limit rows at a time, or of fewer if a pipe pauses. A limit of 0 makes one
-// log. So does --time, and so does a file that is not in the order of its times, because it has to be sorted.
+// Logs calls a function with the ratings of up to limit rows at a time, or of fewer if a pipe pauses. All ratings are
+// in one log if limit is 0, or if they have to be sorted: with --time, or if the file is not in the order of its times.
 func (r *Reader) Logs(limit int, f func(Log) error) error {
 	most := rowdata.Room() / bytesPerRating
 	limit = min(limit, most)
@@ -217,7 +217,7 @@ func (r *Reader) Warnings() []string {
 	return all
 }
 
-// rowsWith returns a number of rows with the verb that agrees with it.
+// rowsWith formats a count of rows, followed by the verb form that agrees with it.
 func rowsWith(n int, singular, plural string) string {
 	if n == 1 {
 		return "1 row " + singular

@@ -10,7 +10,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cell"
 )
 
-// findNotation sets that of the column of --time.
+// findNotation sets the notation of the column of --time.
 func (r *Reader) findNotation() error {
 	r.notation = r.dates.For(r.Columns.Time, r.time)
 	if r.Endless {
@@ -104,8 +104,8 @@ func (r *Reader) timeOf(row dataset.Row) (float64, error) {
 	}
 }
 
-// haveEventTimes reports whether the times of ratings are no attribute of their items or users, such as a release date. Users
-// with one time and adjacent rows are baskets, though.
+// haveEventTimes reports whether the times are those of the ratings, rather than an attribute of items or users,
+// such as a release date. Adjacent rows of a user with a single time count as a basket, and so as an event.
 func haveEventTimes(all []Rating) bool {
 	user := func(r Rating) string { return r.User }
 	item := func(r Rating) string { return r.Item }

@@ -21,13 +21,13 @@ import (
 
 // cluster is a group of similar rows.
 type cluster struct {
-	Share float64            `json:"share"`           // of the rows
-	Means map[string]float64 `json:"means"`           // of their numbers, and of their times in Unix seconds
-	Words map[string]string  `json:"words,omitempty"` // typical of their categories and texts
+	Share float64            `json:"share"`           // the cluster's share of all rows
+	Means map[string]float64 `json:"means"`           // the mean of each number, and of each time in Unix seconds
+	Words map[string]string  `json:"words,omitempty"` // the typical values of each category and text
 
 	weight  float64
 	present map[string]float64            // the weight of the rows with each number
-	values  map[string]map[string]float64 // that of the rows with each string, by key
+	values  map[string]map[string]float64 // the weight of the rows with each string, by key
 }
 
 // ShowClusters shows the clusters of a saved model. The original's methods find them again
@@ -47,7 +47,7 @@ func (p *Report) ShowClusters(ctx context.Context, path string) error {
 		places[column.Name], times[column.Name] = i-len(p.Columns), column.Use == examples.AsTime
 	}
 	p.Clusters = summarize(members, times)
-	centers, _ := m.Clustering("").GetKCenter(ctx) // dbscan has none
+	centers, _ := m.Clustering("").GetKCenter(ctx) // dbscan has no centers
 	if silhouette, ok := m.Local.Silhouette(); ok {
 		p.Silhouette = &silhouette
 	}
@@ -84,7 +84,7 @@ func (p *Report) ShowClusters(ctx context.Context, path string) error {
 	return nil
 }
 
-// mean formats that of a number or a time, with the share of the rows that have it unless nearly all do.
+// mean formats the mean of a number or a time, with the share of the rows that have it unless nearly all do.
 func (c *cluster) mean(key string, isTime bool) string {
 	mean, ok := c.Means[key]
 	text := score.Format("regression", mean)
@@ -164,7 +164,7 @@ func separations(members [][]client.WeightedPoint, clusters []cluster) (numbers,
 			off, share := c.Means[key]-sums[key]/weight, c.present[key]/max(c.weight, 1e-300)
 			between, low, high = between+c.present[key]*off*off, min(low, share), max(high, share)
 		}
-		numbers[key] = max(between/max(between+within[key], 1e-300), high-low) // whether rows have it counts, too
+		numbers[key] = max(between/max(between+within[key], 1e-300), high-low) // whether rows have the number at all counts, too
 	}
 	return numbers, words
 }

@@ -32,7 +32,7 @@ type Report struct {
 	Interrupted bool       `json:"interrupted,omitempty"`
 	Anomalies   *anomalies `json:"anomalies,omitempty"`
 	Clusters    []cluster  `json:"clusters,omitempty"`
-	Silhouette  *float64   `json:"silhouette,omitempty"` // of the clusters; see engine.Clusterer
+	Silhouette  *float64   `json:"silhouette,omitempty"` // the silhouette coefficient of the clusters; see engine.Clusterer
 	Ranking     *ranking   `json:"ranking,omitempty"`
 	Stored      int        `json:"stored,omitempty"` // the rows that a nearest neighbor model has learned
 
@@ -40,11 +40,10 @@ type Report struct {
 	out, diag io.Writer // for the result as text, and for warnings
 }
 
-// methodResult is the result of a method.
 type methodResult struct {
 	Method   string        `json:"method,omitempty"`
 	Seconds  float64       `json:"seconds"`
-	Learned  score.Result  `json:"learned"` // every row before it was learned
+	Learned  score.Result  `json:"learned"` // the result of predicting each row before it was learned
 	Baseline score.Result  `json:"baseline"`
 	Test     *score.Result `json:"test,omitempty"`
 	TestBase *score.Result `json:"test_baseline,omitempty"`
@@ -52,8 +51,8 @@ type methodResult struct {
 
 	TotalShare *float64 `json:"total_share,omitempty"` // in the test; see score.Score.TotalShare
 
-	Labels []score.LabelResult `json:"labels,omitempty"`     // in the test, if there is one
-	Rare   *score.Rare         `json:"rare_label,omitempty"` // likewise
+	Labels []score.LabelResult `json:"labels,omitempty"`     // from the test, if there is one
+	Rare   *score.Rare         `json:"rare_label,omitempty"` // from the test, if there is one
 
 	Within90 *float64 `json:"within_90,omitempty"` // how often the 90 % range was right in the test
 }
@@ -154,7 +153,7 @@ func (p *Report) describe(w io.Writer, r *training.Trainer) {
 	}
 }
 
-// share formats one that is not 0. Only all values are 100 %.
+// share formats a share above 0 as a percentage. It never rounds up to 100 %.
 func share(x float64) string {
 	switch {
 	case x == 0:
@@ -252,7 +251,7 @@ func (p *Report) compare(w io.Writer, candidates []*training.Candidate) {
 	}
 	_, baseline := candidates[0].Score().Results()
 	lines := [][]string{{"method", figure, "time", ""}}
-	place := 1 // of the baseline
+	place := 1 // the baseline's place in the ranking
 	for _, c := range candidates {
 		model, _ := c.Score().Results()
 		line := []string{c.Method, score.Format(p.Type, model.Main), fmt.Sprintf("%.2f s", c.Seconds), ""}

@@ -17,9 +17,9 @@ import (
 // than a fifth of the rows.
 func (s *Score) RareLabel() (label string, ok bool) {
 	const (
-		mostLabels = 10 // of many labels, some are always rare
+		mostLabels = 10 // among more labels than this, some are always rare
 		fewestRows = 20
-		rareShare  = 0.4 // of the rows that it would have if all labels were equally frequent
+		rareShare  = 0.4 // relative to the rows that a label would have if all labels were equally frequent
 	)
 	fewest := s.Rows
 	for _, name := range slices.Sorted(maps.Keys(s.Labels)) {

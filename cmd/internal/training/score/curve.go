@@ -60,7 +60,7 @@ func (s *Score) SVG(title string) string {
 		fmt.Fprintf(&b, `  <text x="%.1f" y="%d" text-anchor="middle">%s</text>`+"\n", x(row), plotTop+plotHeight+20, display.Count(int(row)))
 	}
 	fmt.Fprintf(&b, `  <text x="%d" y="%d" text-anchor="end">%s rows</text>`+"\n", plotLeft+plotWidth, plotTop+plotHeight+20, display.Count(s.Rows))
-	beside := 17.0 // where the curve does not end
+	beside := 17.0 // an offset for the label, on the side away from the curve's end
 	if y(points[len(points)-1][1]) > y(baseline.Main) {
 		beside = -7
 	}
@@ -77,8 +77,7 @@ func (s *Score) SVG(title string) string {
 // window returns how many rows a point of the curve is the average of.
 func (s *Score) window() int { return max(s.Rows/10, min(s.Rows, 20)) }
 
-// smooth returns points of the curve: the number of rows so far, and the figure for
-// the latest ones.
+// smooth returns points of the curve: the number of rows so far, and the metric for the latest rows.
 func (s *Score) smooth() (points [][2]float64) {
 	window := s.window()
 	from, rows, sum, total := 0, 0, 0.0, 0
@@ -99,7 +98,7 @@ func (s *Score) smooth() (points [][2]float64) {
 	return points
 }
 
-// roundUp returns the next number such as 10, 20 or 50.
+// roundUp rounds up to the next number in the series 1, 2, 5, 10, 20, 50 and so on.
 func roundUp(x float64) float64 {
 	if !(x > 0) {
 		return 1

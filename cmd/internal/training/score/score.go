@@ -20,20 +20,20 @@ import (
 type Score struct {
 	typ      string
 	Rows     int
-	Labels   map[string]int      // how often each label was right
+	Labels   map[string]int      // how often each label was the true one
 	answers  map[string]*answers // by the label that was answered
 	mistakes map[mistake]int
-	mean     float64 // of the values so far
+	mean     float64 // the mean of the true values so far
 
-	// The sum of a classifier's right answers, or of a regression's squared errors, and
-	// that of its absolute errors.
+	// model is the sum of a classifier's right answers, or of a regression's squared errors. off is the sum of the
+	// absolute errors.
 	model, off float64
-	// The same sums for the constant answer. Without one, a regression has those for the mean: of all
-	// values, and of those before.
+	// The same sums for the constant answer. Without one, a regression has the sums for the mean of all values, and
+	// for the mean of the preceding values.
 	baseline, baselineOff float64
-	constant              *examples.Truth // the answer that is always the same, if it is from other rows
+	constant              *examples.Truth // the baseline's constant answer, if it was taken from other rows
 
-	totals totals // of a regression
+	totals totals // only for a regression
 
 	curve []segment
 	span  int // rows in each point but the last
@@ -50,14 +50,14 @@ type mistake struct{ label, answer string }
 // segment is a part of the curve: some successive rows.
 type segment struct {
 	rows int
-	sum  float64 // as score.model
+	sum  float64 // the part of Score.model for these rows
 }
 
 // Limits of what is kept.
 const (
-	maxMistakes = 10000 // different ones
+	maxMistakes = 10000 // different kinds of mistakes
 	maxSegments = 400
-	maxOff      = 1e140 // an error, so that sums of squares are finite
+	maxOff      = 1e140 // the largest error, so that sums of squares stay finite
 )
 
 // New returns an empty score for a type of model.
@@ -65,7 +65,7 @@ func New(typ string) *Score {
 	return &Score{typ: typ, Labels: make(map[string]int), answers: make(map[string]*answers), mistakes: make(map[mistake]int), span: 1}
 }
 
-// Usual returns the best answer for the rows so far that is always the same: the most frequent label, or the mean.
+// Usual returns the best constant answer for the rows so far: the most frequent label, or the mean.
 func (s *Score) Usual() examples.Truth {
 	usual := examples.Truth{Value: s.mean}
 	for _, label := range slices.Sorted(maps.Keys(s.Labels)) {
@@ -76,7 +76,7 @@ func (s *Score) Usual() examples.Truth {
 	return usual
 }
 
-// CompareWith sets the baseline of an empty score for a test, which must not depend on the labels of that.
+// CompareWith sets the baseline of an empty score for a test. The baseline must not depend on the test's labels.
 func (s *Score) CompareWith(constant examples.Truth) { s.constant = &constant }
 
 // Add compares the answer to an example with its label.
@@ -153,8 +153,7 @@ func (s *Score) extend(one float64) {
 	s.curve[last].sum += one
 }
 
-// figure returns the share of right answers, or the root of the mean squared error,
-// of some rows with a sum.
+// figure returns the accuracy or the RMSE of a number of rows, given their sum as in Score.model.
 func (s *Score) figure(sum float64, rows int) float64 {
 	if rows == 0 {
 		return 0
@@ -190,8 +189,7 @@ func (r Result) MarshalJSON() ([]byte, error) {
 	return json.Marshal(map[string]any{"examples": r.rows, "rmse": r.Main, "mae": r.mae})
 }
 
-// Results returns the figures of the model, and those of the best answer that is
-// always the same: the most frequent label, or the mean.
+// Results returns the metrics of the model, and of the best constant answer: the most frequent label, or the mean.
 func (s *Score) Results() (model, baseline Result) {
 	model = Result{s.typ, s.Rows, s.figure(s.model, s.Rows), s.off / float64(max(s.Rows, 1))}
 	baseline = Result{s.typ, s.Rows, s.figure(s.baseline, s.Rows), s.baselineOff / float64(max(s.Rows, 1))}
@@ -203,8 +201,8 @@ func (s *Score) Results() (model, baseline Result) {
 	return model, baseline
 }
 
-// BeatsBaseline reports whether the answers were better than the best one that is always the same: all of a test,
-// and otherwise the latest.
+// BeatsBaseline reports whether the model was better than the best constant answer. It compares all answers of a
+// test, and otherwise the latest ones.
 func (s *Score) BeatsBaseline() bool {
 	model, baseline := s.Results()
 	if s.constant == nil {
@@ -222,7 +220,7 @@ func (s *Score) TotalShare() (share float64, deviates bool) {
 	return share, meaningful && math.Abs(share-1) > tolerance
 }
 
-// latest returns the figure for the last third of the rows, about.
+// latest returns the accuracy or the RMSE for about the last third of the rows.
 func (s *Score) latest() float64 {
 	sum, rows := 0.0, 0
 	for i := len(s.curve) - 1; i >= 0 && 3*rows < s.Rows; i-- {
@@ -286,7 +284,7 @@ func (s *Score) Unlearned(known []string) []string {
 		display.Count(n), display.Some(slices.Sorted(maps.Keys(rest))), display.Some(slices.Sorted(slices.Values(known))))}
 }
 
-// Constant names the best answer that is always the same.
+// Constant describes the best constant answer.
 func (s *Score) Constant() string {
 	if s.typ == "classifier" {
 		return "the most frequent label alone"
@@ -294,7 +292,7 @@ func (s *Score) Constant() string {
 	return "the mean alone"
 }
 
-// WriteMetrics shows how good the answers were. With learning, it also shows that for the latest ones.
+// WriteMetrics shows how good the answers were. With learning, it also shows the metrics for the latest rows.
 func (s *Score) WriteMetrics(w io.Writer, learning bool) {
 	model, baseline := s.Results()
 	name, latest := "Right", ""
@@ -319,7 +317,6 @@ func (s *Score) WriteMetrics(w io.Writer, learning bool) {
 	}
 }
 
-// maxLabelsShown is how many labels are shown with their recall and precision.
 const maxLabelsShown = 20
 
 // WriteLabels shows the most frequent mistakes of a classifier, and how well it recognizes each label.
@@ -349,7 +346,7 @@ func (s *Score) WriteLabels(w io.Writer) {
 	}
 }
 
-// Format formats a figure of a model.
+// Format formats a metric of a model.
 func Format(typ string, v float64) string {
 	switch {
 	case typ == "classifier":
