@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord/records/versions"
+	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/files"
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -27,7 +28,7 @@ type versionHistory struct {
 
 	// lastReplacement describes the last replacement of the model, such as a load or rollback, with which the present
 	// model began.
-	lastReplacement atomic.Pointer[versions.Replacement]
+	lastReplacement atomic.Pointer[activity.Replacement]
 
 	// modelReplaced receives a value when lastReplacement has changed.
 	modelReplaced chan struct{}
@@ -44,7 +45,7 @@ func (s *Server) registerVersionMethods() {
 		return
 	}
 	h := &versionHistory{n: s, archiver: versions.Archiver{Store: s.opts.Versions.Store, ID: standaloneID}, modelReplaced: make(chan struct{}, 1)}
-	h.lastReplacement.Store(new(versions.Replacement))
+	h.lastReplacement.Store(new(activity.Replacement))
 	s.history = h
 	versions.Handle(s.rpcServer, versions.MethodList, h.list)
 	versions.Handle(s.rpcServer, versions.MethodKeep, h.archiveForExport)
@@ -139,7 +140,7 @@ const notImportedPrefix = "the model file is not kept as a version: "
 
 // archiveModelFile archives f, and returns the new version. After a failure, it only logs the error and returns the
 // zero Version, because a full disk must prevent neither a start nor a rollback.
-func (h *versionHistory) archiveModelFile(ctx context.Context, f versions.ModelFile) versions.Version {
+func (h *versionHistory) archiveModelFile(ctx context.Context, f versions.ModelFile) activity.Version {
 	v, err := h.archiver.Import(ctx, h, f)
 	if err != nil {
 		h.n.log.Warn(notImportedPrefix + err.Error())
@@ -213,7 +214,7 @@ func (h *versionHistory) list(context.Context, versions.Request) (versions.Listi
 
 // archiveForExport archives the present model as a version, which a command then downloads. It handles
 // versions.MethodKeep.
-func (h *versionHistory) archiveForExport(ctx context.Context, _ versions.Request) (v versions.Version, err error) {
+func (h *versionHistory) archiveForExport(ctx context.Context, _ versions.Request) (v activity.Version, err error) {
 	if err := h.checkVersionsAvailable(); err != nil {
 		return v, err
 	}
@@ -228,13 +229,13 @@ func (h *versionHistory) archiveForExport(ctx context.Context, _ versions.Reques
 // recordReplacementInLineage records in the lineage, the stored list of the model's replacements, that the model was
 // replaced for the given cause. from is the archived version that was loaded, or the zero Version. No other version may
 // be archived meanwhile; see withArchiverLock.
-func (h *versionHistory) recordReplacementInLineage(cause string, from versions.Version) {
+func (h *versionHistory) recordReplacementInLineage(cause string, from activity.Version) {
 	if !h.keepsVersions() {
 		return
 	}
 	h.settings.Epoch++
 	h.settings.Base = from.Examples
-	r, store := versions.Replacement{Time: time.Now(), Cause: cause, From: from.Number, Epoch: h.settings.Epoch}, h.archiver.Store
+	r, store := activity.Replacement{Time: time.Now(), Cause: cause, From: from.Number, Epoch: h.settings.Epoch}, h.archiver.Store
 	h.lastReplacement.Store(&r)
 	wait.Wake(h.modelReplaced)
 	if err := errors.Join(store.Record(h.settings), store.SetLineage(standaloneID, store.Lineage(standaloneID).With(r))); err != nil {
@@ -254,7 +255,7 @@ func (h *versionHistory) archiveBeforeClear(clear rpc.Handler) rpc.Handler {
 				h.n.log.Warn("no version was kept before clear: " + err.Error())
 			}
 			if result, err = clear(ctx, req, out); err == nil {
-				h.recordReplacementInLineage(versions.Clear, versions.Version{})
+				h.recordReplacementInLineage(versions.Clear, activity.Version{})
 			}
 			return err
 		})

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord/records/versions"
+	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/files"
 	"github.com/jubatus/jubatus-go/learner/cluster/member"
 	"github.com/jubatus/jubatus-go/learner/disk/modelfile"
@@ -39,7 +40,7 @@ type incomingModelFile struct {
 
 	// sourceVersion is the archived version that a rollback restores. If the model comes from a user's file instead,
 	// sourceVersion is zero until that file has been archived as a version.
-	sourceVersion versions.Version
+	sourceVersion activity.Version
 
 	// examples is how many examples the model in a user's file has learned.
 	examples uint64

@@ -9,7 +9,7 @@
 // package. The original's programs, such as jubaclassifier, get their arguments unparsed,
 // so that they keep the original's syntax. And a process that hosts the coordination
 // service executes this program again to run an etcd member, which is why main calls
-// member.Main before anything else.
+// ensemble.Main before anything else.
 //
 // This command is meant for users. docs/README.md lists its manual and reference.
 package main

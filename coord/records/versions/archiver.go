@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
@@ -33,12 +34,12 @@ type Archiver struct {
 	turn wait.Mutex // held from Begin until its end function is called
 
 	mu        sync.Mutex
-	interrupt context.CancelFunc // cancels the latest scheduled archiving
-	commands  int                // the number of commands that hold or wait for turn
-	next      time.Time          // see Due
-	origin    Replacement        // the argument of the last call of Due
-	failure   error              // the error of the last attempt to keep a scheduled version
-	failures  int                // the number of consecutive failures
+	interrupt context.CancelFunc   // cancels the latest scheduled archiving
+	commands  int                  // the number of commands that hold or wait for turn
+	next      time.Time            // see Due
+	origin    activity.Replacement // the argument of the last call of Due
+	failure   error                // the error of the last attempt to keep a scheduled version
+	failures  int                  // the number of consecutive failures
 }
 
 // Tick is the shortest time between two calls of Due.
@@ -49,7 +50,7 @@ const probePeriod = time.Minute
 
 // Due reports whether it is time to check the model for changes. The first check is one pause after the first call. If the model
 // has been replaced (origin) and has no version yet, the check is due at once.
-func (a *Archiver) Due(p Policy, origin Replacement, now time.Time) bool {
+func (a *Archiver) Due(p Policy, origin activity.Replacement, now time.Time) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	pause := min(p.Every, probePeriod)
@@ -72,7 +73,7 @@ func (a *Archiver) Due(p Policy, origin Replacement, now time.Time) bool {
 }
 
 // Next returns the time before which Due is false for the model that has begun with origin.
-func (a *Archiver) Next(origin Replacement) time.Time {
+func (a *Archiver) Next(origin activity.Replacement) time.Time {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if !sameModel(origin, a.origin) { // Due has not seen this model yet
@@ -207,7 +208,7 @@ func (a *Archiver) Keep(ctx context.Context, m Model, r Request) (e Entry, added
 		if err != nil {
 			return e, err
 		}
-		v := Version{
+		v := activity.Version{
 			Time: cmp.Or(reports[0].Ended, time.Now()), Examples: now.examples(last, m.Base(known, now.Epoch)), Size: info.Size(),
 			Quality: quality(reports, last), Cause: cause, After: after,
 		}

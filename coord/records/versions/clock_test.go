@@ -4,13 +4,15 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/jubatus/jubatus-go/internal/activity"
 )
 
 // hourly returns the versions 1 to n, which are kept one hour apart after start. wrong gives the clock's error for each.
 func hourly(n uint64, wrong func(number uint64) time.Duration) (all []Entry) {
 	for number := uint64(1); number <= n; number++ {
 		at := start.Add(time.Duration(number)*time.Hour + wrong(number))
-		all = append(all, Entry{Version: Version{Number: number, Time: at}})
+		all = append(all, Entry{Version: activity.Version{Number: number, Time: at}})
 	}
 	return all
 }
@@ -70,8 +72,8 @@ func TestLineageDoesNotDependOnTimesOfEpochs(t *testing.T) {
 	for i, epoch := range []uint64{0, 1, 1, 2, 2} {
 		all[i].State.Epoch = epoch
 	}
-	cleared := Replacement{Time: start.Add(day), Cause: Clear, Epoch: 1}
-	rolledBack := Replacement{Time: start.Add(day + 1), Cause: Rollback, From: 2, Epoch: 2}
+	cleared := activity.Replacement{Time: start.Add(day), Cause: Clear, Epoch: 1}
+	rolledBack := activity.Replacement{Time: start.Add(day + 1), Cause: Rollback, From: 2, Epoch: 2}
 	l := Lineage{{Time: start, Cause: Load}, cleared, rolledBack}
 
 	if e, err := l.Last(all); e.Number != 5 {

@@ -17,15 +17,15 @@ type ModelFile struct {
 }
 
 // Import adds a file to the versions of a model, before a rollback or a start uses it. The caller must have called Begin.
-func (a *Archiver) Import(ctx context.Context, m Model, f ModelFile) (Version, error) {
+func (a *Archiver) Import(ctx context.Context, m Model, f ModelFile) (activity.Version, error) {
 	info, err := os.Stat(f.Path)
 	if err != nil {
-		return Version{}, err
+		return activity.Version{}, err
 	}
 
 	// The file may be the wrong one, so it must not displace the newest version.
 	newest := lastNumber(a.Store.List(a.ID))
-	v := Version{Time: time.Now(), Examples: f.Examples, Size: info.Size(), After: activity.AfterFile}
+	v := activity.Version{Time: time.Now(), Examples: f.Examples, Size: info.Size(), After: activity.AfterFile}
 	err = a.Store.Add(a.ID, func(path string) (_ Entry, err error) {
 		if err := a.Store.makeRoom(a.ID, v.Size, newest); err != nil {
 			return Entry{}, err
@@ -37,7 +37,7 @@ func (a *Archiver) Import(ctx context.Context, m Model, f ModelFile) (Version, e
 		return Entry{Version: v, State: State{Config: f.Config}}, err
 	})
 	if err != nil {
-		return Version{}, err
+		return activity.Version{}, err
 	}
 	return v, nil
 }

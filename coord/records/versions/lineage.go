@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/clock"
 	"github.com/jubatus/jubatus-go/internal/files"
 )
@@ -25,14 +26,14 @@ import (
 
 // Lineage has the latest replacements in a history, the oldest first. Successive ones differ in Model or Epoch.
 // A lineage is never changed in place, because copies of a record share it.
-type Lineage []Replacement
+type Lineage []activity.Replacement
 
 // maxReplacements bounds a lineage, which is a part of the record of wanted models.
 const maxReplacements = 50
 
 // With returns the lineage after a replacement. It ignores one that the lineage already ends with, so callers can report
 // the present model repeatedly.
-func (l Lineage) With(r Replacement) Lineage {
+func (l Lineage) With(r activity.Replacement) Lineage {
 	if len(l) > 0 && sameModel(l.Latest(), r) {
 		return l
 	}
@@ -42,12 +43,12 @@ func (l Lineage) With(r Replacement) Lineage {
 }
 
 // sameModel reports whether two replacements have brought the same model.
-func sameModel(a, b Replacement) bool { return a.Model == b.Model && a.Epoch == b.Epoch }
+func sameModel(a, b activity.Replacement) bool { return a.Model == b.Model && a.Epoch == b.Epoch }
 
 // Latest returns the replacement with which the present model has begun. It is zero if there is none.
-func (l Lineage) Latest() Replacement {
+func (l Lineage) Latest() activity.Replacement {
 	if len(l) == 0 {
-		return Replacement{}
+		return activity.Replacement{}
 	}
 	return l[len(l)-1]
 }
@@ -68,7 +69,7 @@ func (l Lineage) Redated(t time.Time) Lineage {
 }
 
 // precedes reports whether e is a version of the model that r brought, in that state or a later one.
-func precedes(r Replacement, e Entry) bool {
+func precedes(r activity.Replacement, e Entry) bool {
 	if e.Imported() {
 		return false
 	}
@@ -82,7 +83,7 @@ func precedes(r Replacement, e Entry) bool {
 
 // lacksVersion reports whether a replacement has brought a trained model that none of the entries has. The archiver then
 // stores it ahead of its schedule, because no rollback could return to it.
-func lacksVersion(r Replacement, entries []Entry) bool {
+func lacksVersion(r activity.Replacement, entries []Entry) bool {
 	trained := slices.Contains([]string{Load, Restore, Promote, Rollback}, r.Cause)
 	wasVersion := r.From != 0
 	return trained && !wasVersion && !slices.ContainsFunc(entries, func(e Entry) bool { return precedes(r, e) })
@@ -92,7 +93,7 @@ func lacksVersion(r Replacement, entries []Entry) bool {
 func (l Lineage) At(entries []Entry, t time.Time) (Entry, error) {
 	// Find the replacement that began the model of time t. A version of that model before t overrides a wrong replacement time.
 	until := keptUntil(entries, t)
-	var origin Replacement
+	var origin activity.Replacement
 	for _, r := range l {
 		follows := func(e Entry) bool { return precedes(r, e) }
 		if !r.Time.After(t) || r.Cause != "" && slices.ContainsFunc(until, follows) {
@@ -121,7 +122,7 @@ func (l Lineage) At(entries []Entry, t time.Time) (Entry, error) {
 	case len(until) == 0:
 		return Entry{}, fmt.Errorf("there is no version from %s or earlier: the first is %d, of %s", when, entries[0].Number, entries[0].When())
 	}
-	return Entry{}, fmt.Errorf("no version has the model of %s, which began with the %s at %s. Version %d is from before that: to use it, give its number",
+	return Entry{}, fmt.Errorf("no version has the model of %s, which began with the %s at %s. activity.Version %d is from before that: to use it, give its number",
 		when, origin.Cause, origin.Time.Local().Format(time.DateTime), until[len(until)-1].Number)
 }
 
@@ -167,7 +168,7 @@ func (l Lineage) Last(entries []Entry) (Entry, error) {
 		// Versions of later models count, too. The lineage can lack an epoch that has ended at once, but epochs only grow.
 		later := l[rollback+1:]
 		inLaterEpoch := len(later) > 0 && e.State.Epoch > l[rollback].Epoch
-		ofLaterModel := slices.ContainsFunc(later, func(r Replacement) bool { return precedes(r, e) })
+		ofLaterModel := slices.ContainsFunc(later, func(r activity.Replacement) bool { return precedes(r, e) })
 		keptByRollback := e.Cause == Rollback // such a version has the model that the rollback discarded
 		return !keptByRollback && (inLaterEpoch || ofLaterModel)
 	}
@@ -229,9 +230,9 @@ func (l Lineage) ancestors(entries []Entry) map[uint64]bool {
 }
 
 // Public converts ascending entries to what users see. It marks as discarded those that the current model does not descend from.
-func (l Lineage) Public(entries []Entry) []Version {
+func (l Lineage) Public(entries []Entry) []activity.Version {
 	ancestors := l.ancestors(entries)
-	all := make([]Version, len(entries))
+	all := make([]activity.Version, len(entries))
 	for i, e := range entries {
 		all[i] = e.Version
 		all[i].Discarded = !ancestors[e.Number]
@@ -264,7 +265,7 @@ func (s Store) Lineage(id string) (l Lineage) {
 
 // SetLineage stores the lineage of a history, unless it has not changed.
 func (s Store) SetLineage(id string, l Lineage) error {
-	same := func(a, b Replacement) bool { return sameModel(a, b) && a.Time.Equal(b.Time) }
+	same := func(a, b activity.Replacement) bool { return sameModel(a, b) && a.Time.Equal(b.Time) }
 	if slices.EqualFunc(s.Lineage(id), l, same) {
 		return nil
 	}

@@ -5,24 +5,26 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/jubatus/jubatus-go/internal/activity"
 )
 
 func TestLineage(t *testing.T) {
 	at := func(minute int) time.Time { return time.Unix(int64(minute)*60, 0) }
 	version := func(number, epoch uint64, minute int, after string) Entry {
-		return Entry{Version: Version{Number: number, Time: at(minute), After: after}, State: State{Epoch: epoch}}
+		return Entry{Version: activity.Version{Number: number, Time: at(minute), After: after}, State: State{Epoch: epoch}}
 	}
 	entries := []Entry{version(1, 0, 10, ""), version(2, 0, 20, ""), version(3, 1, 30, ""), version(4, 2, 31, Load), version(5, 2, 40, "")}
 	var l Lineage
 	for _, c := range []struct {
-		Replacement
+		activity.Replacement
 		entries         int
 		last, ancestors string
 	}{
-		{Replacement{Time: at(20), Cause: Rollback, From: 1, Epoch: 1}, 2, "1", "[1]"},
-		{Replacement{Time: at(30), Cause: Load, Epoch: 2}, 4, "3", "[4]"},
-		{Replacement{Time: at(40), Cause: Clear, Epoch: 3}, 5, "5", "[]"},
-		{Replacement{Time: at(50), Cause: Rollback, From: 3, Epoch: 4}, 5, "3", "[1 3]"},
+		{activity.Replacement{Time: at(20), Cause: Rollback, From: 1, Epoch: 1}, 2, "1", "[1]"},
+		{activity.Replacement{Time: at(30), Cause: Load, Epoch: 2}, 4, "3", "[4]"},
+		{activity.Replacement{Time: at(40), Cause: Clear, Epoch: 3}, 5, "5", "[]"},
+		{activity.Replacement{Time: at(50), Cause: Rollback, From: 3, Epoch: 4}, 5, "3", "[1 3]"},
 	} {
 		l = l.With(c.Replacement).With(c.Replacement)
 		last, _ := l.Last(entries[:c.entries])
@@ -49,10 +51,10 @@ func TestLineage(t *testing.T) {
 
 // When the disk is full, a replacement may keep no version.
 func TestLastSkipsDiscardedVersions(t *testing.T) {
-	entries := []Entry{{Version: Version{Number: 1, Time: time.Unix(10, 0)}}, {Version: Version{Number: 2, Time: time.Unix(20, 0), Cause: Rollback}}}
-	toVersion := Replacement{Time: time.Unix(20, 0), Cause: Rollback, From: 1, Epoch: 1}
-	toFile := Replacement{Time: time.Unix(20, 0), Cause: Rollback, Epoch: 1}
-	cleared := Replacement{Time: time.Unix(30, 0), Cause: Clear, Epoch: 2}
+	entries := []Entry{{Version: activity.Version{Number: 1, Time: time.Unix(10, 0)}}, {Version: activity.Version{Number: 2, Time: time.Unix(20, 0), Cause: Rollback}}}
+	toVersion := activity.Replacement{Time: time.Unix(20, 0), Cause: Rollback, From: 1, Epoch: 1}
+	toFile := activity.Replacement{Time: time.Unix(20, 0), Cause: Rollback, Epoch: 1}
+	cleared := activity.Replacement{Time: time.Unix(30, 0), Cause: Clear, Epoch: 2}
 
 	if e, err := (Lineage{toVersion, cleared}).Last(entries); e.Number != 1 {
 		t.Errorf("after a rollback and a clear, the last version is %d, %v; want 1", e.Number, err)

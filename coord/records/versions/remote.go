@@ -10,6 +10,7 @@ import (
 	"os"
 	"slices"
 
+	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/files"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -76,7 +77,7 @@ func (l Listing) Shortfall(size int64) string {
 // Undo is the version that holds a replaced model. Version is zero if the model had learned nothing, or if no version could be
 // kept; Lacking then says why.
 type Undo struct {
-	Version
+	activity.Version
 	Lacking string `json:"lacking,omitempty"`
 }
 
@@ -196,7 +197,7 @@ func Call[T any](ctx context.Context, c *rpc.Client, method string, r Request) (
 }
 
 // Download copies the file of a version to a path.
-func Download(ctx context.Context, c *rpc.Client, id string, v Version, path string) error {
+func Download(ctx context.Context, c *rpc.Client, id string, v activity.Version, path string) error {
 	f, err := files.Create(path, files.Private)
 	if err != nil {
 		return err

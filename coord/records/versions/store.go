@@ -17,6 +17,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/files"
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
@@ -294,7 +295,9 @@ var errNoRoom = errors.New("versions use at most a fifth of it, and leave space 
 // makeRoom deletes old versions until a new one of the given size fits. It fails and deletes nothing if that is impossible, or
 // would delete a version numbered spared or higher. A spared of 0 protects none.
 func (s Store) makeRoom(id string, size int64, spared uint64) error {
-	stored, fitting, err := s.plan(id, func(own []Entry) []Entry { return append(slices.Clip(own), Entry{Version: Version{Size: size}}) })
+	stored, fitting, err := s.plan(id, func(own []Entry) []Entry {
+		return append(slices.Clip(own), Entry{Version: activity.Version{Size: size}})
+	})
 	if err != nil {
 		return err
 	}

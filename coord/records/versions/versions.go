@@ -32,7 +32,7 @@ const (
 // Entry is the stored description of a version.
 type Entry struct {
 	Format uint64 `json:"format"`
-	Version
+	activity.Version
 	State State `json:"state"`
 }
 
@@ -121,8 +121,3 @@ func formatDuration(d time.Duration) string {
 	}
 	return d.String()
 }
-
-type (
-	Version     = activity.Version
-	Replacement = activity.Replacement
-)

@@ -15,6 +15,7 @@ import (
 	"pgregory.net/rapid"
 
 	_ "github.com/jubatus/jubatus-go/integration/testkit/seeded"
+	"github.com/jubatus/jubatus-go/internal/activity"
 )
 
 func numbers(entries []Entry) (all []uint64) {
@@ -30,7 +31,7 @@ var start = time.Date(2026, 3, 1, 0, 20, 0, 0, time.UTC)
 func live(p Policy, span time.Duration) (kept []Entry, now time.Time) {
 	now = start
 	for n := uint64(1); now.Sub(start) < span; n, now = n+1, now.Add(p.Every) {
-		kept = p.Retain(append(kept, Entry{Version: Version{Number: n, Time: now}}), now)
+		kept = p.Retain(append(kept, Entry{Version: activity.Version{Number: n, Time: now}}), now)
 	}
 	return kept, now.Add(-p.Every)
 }
@@ -55,7 +56,7 @@ func TestRetentionIsBounded(t *testing.T) {
 	var cleared []Entry
 	for n := range uint64(1000) {
 		now := start.Add(time.Duration(n) * time.Second)
-		cleared = Default.Retain(append(cleared, Entry{Version: Version{Number: n, Time: now, Cause: Clear}}), now)
+		cleared = Default.Retain(append(cleared, Entry{Version: activity.Version{Number: n, Time: now, Cause: Clear}}), now)
 	}
 	if len(cleared) != tier {
 		t.Errorf("%d versions of commands remain", len(cleared))
@@ -64,12 +65,12 @@ func TestRetentionIsBounded(t *testing.T) {
 
 // A model that rests for a month and then learns a mistake can go back.
 func TestAgeCountsFromTheNextVersion(t *testing.T) {
-	all := []Entry{{Version: Version{Number: 1, Time: start}}, {Version: Version{Number: 2, Time: start.Add(time.Hour)}}}
+	all := []Entry{{Version: activity.Version{Number: 1, Time: start}}, {Version: activity.Version{Number: 2, Time: start.Add(time.Hour)}}}
 	later := start.Add(30 * day)
 	if all = Default.Retain(all, later); !slices.Equal(numbers(all), []uint64{2}) {
 		t.Fatalf("%v remain", numbers(all))
 	}
-	all = append(all, Entry{Version: Version{Number: 3, Time: later}})
+	all = append(all, Entry{Version: activity.Version{Number: 3, Time: later}})
 	for after, want := range map[time.Duration][]uint64{6 * day: {2, 3}, 8 * day: {3}} {
 		if got := numbers(Default.Retain(all, later.Add(after))); !slices.Equal(got, want) {
 			t.Errorf("after %v, %v remain, want %v", after, got, want)
@@ -83,7 +84,7 @@ func TestAgeCountsFromTheNextVersion(t *testing.T) {
 func TestFit(t *testing.T) {
 	history := func(n int, size int64) (all []Entry) {
 		for i := range n {
-			all = append(all, Entry{Version: Version{Number: uint64(i + 1), Size: size}})
+			all = append(all, Entry{Version: activity.Version{Number: uint64(i + 1), Size: size}})
 		}
 		return all
 	}
@@ -149,7 +150,7 @@ func TestChanged(t *testing.T) {
 		return Report{Incarnation: name, Tally: Tally{Changes: changes, Owned: changes}}
 	}
 	counting := func(r Report, n uint64) Report { r.Examples = &n; return r }
-	last := &Entry{Version: Version{Examples: 10}, State: stateOf([]Report{run("a", 4), run("b", 4)})}
+	last := &Entry{Version: activity.Version{Examples: 10}, State: stateOf([]Report{run("a", 4), run("b", 4)})}
 	for _, c := range []struct {
 		name            string
 		last            *Entry
@@ -179,7 +180,7 @@ func TestStore(t *testing.T) {
 	s := Store(filepath.Join(t.TempDir(), "versions"))
 	add := func(id string, n uint64, fail error) error {
 		return s.Add(id, func(path string) (Entry, error) {
-			e := Entry{Version: Version{Number: n, Size: 4, Time: start.Add(time.Duration(n) * time.Hour)}}
+			e := Entry{Version: activity.Version{Number: n, Size: 4, Time: start.Add(time.Duration(n) * time.Hour)}}
 			return e, errors.Join(os.WriteFile(path, []byte("data"), 0o600), fail)
 		})
 	}
@@ -261,11 +262,11 @@ func TestAmpleRoomFitsEverything(t *testing.T) {
 		histories := map[string][]Entry{}
 		var total, largest int64
 		for _, size := range rapid.SliceOfN(rapid.Int64Range(1, 100), 0, 5).Draw(t, "stored") {
-			histories["old"] = append(histories["old"], Entry{Version: Version{Size: size}})
+			histories["old"] = append(histories["old"], Entry{Version: activity.Version{Size: size}})
 			total += size
 			largest = max(largest, size)
 		}
-		histories["new"] = []Entry{{Version: Version{Size: rapid.Int64Range(1, 200).Draw(t, "new")}}}
+		histories["new"] = []Entry{{Version: activity.Version{Size: rapid.Int64Range(1, 200).Draw(t, "new")}}}
 
 		kept := fit(histories, d, total)
 		if d.ample(total, largest, histories["new"]) && len(kept["old"])+len(kept["new"]) < len(histories["old"])+1 {

@@ -11,6 +11,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/records/versions"
 	"github.com/jubatus/jubatus-go/integration/testkit/coordtest"
+	"github.com/jubatus/jubatus-go/internal/activity"
 )
 
 func openFake(t *testing.T) coord.Coordinator {
@@ -141,7 +142,7 @@ func TestSweepConfigs(t *testing.T) {
 func TestLineagesGiveWay(t *testing.T) {
 	var lineage versions.Lineage
 	for epoch := range uint64(30) {
-		lineage = lineage.With(versions.Replacement{Cause: versions.Load, Model: strings.Repeat("A", 26), Epoch: 1<<50 + epoch})
+		lineage = lineage.With(activity.Replacement{Cause: versions.Load, Model: strings.Repeat("A", 26), Epoch: 1<<50 + epoch})
 	}
 	r := Record{Models: map[string]Model{"short": {Lineage: lineage[:2]}}}
 	for i := range 330 {

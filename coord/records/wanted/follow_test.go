@@ -9,6 +9,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/records/manifest"
 	"github.com/jubatus/jubatus-go/coord/records/versions"
+	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
@@ -58,12 +59,12 @@ type keepingHistory struct {
 	*effects
 }
 
-func (h keepingHistory) Keep(_ context.Context, _ coord.Coordinator, _ string, r versions.Request) (versions.Version, error) {
-	return versions.Version{Number: undoVersion}, h.add("keep before %s", r.Cause)
+func (h keepingHistory) Keep(_ context.Context, _ coord.Coordinator, _ string, r versions.Request) (activity.Version, error) {
+	return activity.Version{Number: undoVersion}, h.add("keep before %s", r.Cause)
 }
 
-func (h keepingHistory) Import(context.Context, coord.Coordinator, string, Source) (versions.Version, error) {
-	return versions.Version{Number: importedVersion}, h.add("import")
+func (h keepingHistory) Import(context.Context, coord.Coordinator, string, Source) (activity.Version, error) {
+	return activity.Version{Number: importedVersion}, h.add("import")
 }
 
 // loading returns the situation of a model that keeps versions, and whose active server and source are on the machine b.

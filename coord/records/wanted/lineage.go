@@ -5,6 +5,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord/records/manifest"
 	"github.com/jubatus/jubatus-go/coord/records/versions"
+	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/clock"
 )
 
@@ -15,7 +16,7 @@ func (m Model) Traced(e manifest.Epoch, now time.Time) versions.Lineage {
 	if m.Paused() || m.Source != nil {
 		return m.Lineage
 	}
-	r := versions.Replacement{Time: clock.Limit(e.Began(), now), Model: m.ID, Epoch: e.Number}
+	r := activity.Replacement{Time: clock.Limit(e.Began(), now), Model: m.ID, Epoch: e.Number}
 	last := m.Lineage.Latest()
 	switch {
 	case last.Model == "" && (e.Number == 0 || m.Versions.Last == 0):

@@ -151,7 +151,7 @@ func (r Record) NotePromotion(promoted string, t Trial, now time.Time) {
 	next, earlier := r.Models[promoted], r.Models[Rival(promoted)]
 	earlier.Trial = t
 	if next.Versions.ID != "" {
-		next.Lineage = next.Lineage.With(versions.Replacement{Time: now, Cause: versions.Promote, Model: next.ID, Epoch: t.Epochs[Side(promoted)]})
+		next.Lineage = next.Lineage.With(activity.Replacement{Time: now, Cause: versions.Promote, Model: next.ID, Epoch: t.Epochs[Side(promoted)]})
 	}
 	r.Models[promoted], r.Models[Rival(promoted)] = next, earlier
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord/records/manifest"
 	"github.com/jubatus/jubatus-go/coord/records/versions"
+	"github.com/jubatus/jubatus-go/internal/activity"
 )
 
 // A new model cannot have a name that would lead to another directory, or to the cluster of a challenger.
@@ -100,9 +101,9 @@ func TestPromotionMovesTheHistory(t *testing.T) {
 			t.Errorf("the record is %s", r.Text())
 		}
 
-		var want versions.Replacement
+		var want activity.Replacement
 		if history != "" {
-			want = versions.Replacement{Cause: versions.Promote, Model: "2", Epoch: 7}
+			want = activity.Replacement{Cause: versions.Promote, Model: "2", Epoch: 7}
 		}
 		if got := current.Lineage.Latest(); got != want {
 			t.Errorf("the lineage ends with %+v, want %+v", got, want)

@@ -110,9 +110,9 @@ type History interface {
 	// cached returns the latest record, which is nil until it has been read, and the connected machines.
 	Run(ctx context.Context, c coord.Coordinator, cached func() (*Record, []Machine))
 	// Keep archives the present state of the model name as a version, and returns that version.
-	Keep(ctx context.Context, c coord.Coordinator, name string, r versions.Request) (versions.Version, error)
+	Keep(ctx context.Context, c coord.Coordinator, name string, r versions.Request) (activity.Version, error)
 	// Import adds the file of s, which is on this machine, as a version to the history with the given id.
-	Import(ctx context.Context, c coord.Coordinator, id string, s Source) (versions.Version, error)
+	Import(ctx context.Context, c coord.Coordinator, id string, s Source) (activity.Version, error)
 	// Holds reports whether this machine has any archived version from the history with the given id.
 	Holds(id string) bool
 	// Erase deletes this machine's archived versions from the history with the given id.

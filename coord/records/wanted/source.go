@@ -12,6 +12,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/records/manifest"
 	"github.com/jubatus/jubatus-go/coord/records/versions"
+	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/service"
@@ -183,7 +184,7 @@ func (rec *Reconciler) advanceFileLoad(ctx context.Context, s manifest.Store, ca
 // archiveFileToLoad archives the file m.Source as a version before the servers load it. It only logs a failure, because
 // a full disk must not prevent the load.
 func (rec *Reconciler) archiveFileToLoad(ctx context.Context, s manifest.Store, m Model) error {
-	var imported versions.Version
+	var imported activity.Version
 	if rec.History != nil && m.Versions.Keeps() {
 		var err error
 		imported, err = rec.History.Import(ctx, s.Coordinator, m.Versions.ID, *m.Source)
@@ -289,7 +290,7 @@ func (rec *Reconciler) finishFileLoad(ctx context.Context, s manifest.Store, m M
 	if err != nil {
 		return err
 	}
-	undo := versions.Undo{Version: versions.Version{Number: m.Source.Undo}, Lacking: m.Source.NoUndo}
+	undo := versions.Undo{Version: activity.Version{Number: m.Source.Undo}, Lacking: m.Source.NoUndo}
 	if m.Source.Replace && failed == nil && undo.Lacking == "" {
 		undo = rec.archiveReplacedModel(ctx, s, m, versions.Request{Previous: true, Epoch: &m.Source.Epoch})
 	}
@@ -326,7 +327,7 @@ func (rec *Reconciler) archiveReplacedModel(ctx context.Context, s manifest.Stor
 	if m.Source.isRollback() {
 		r.Cause = versions.Rollback
 	}
-	var kept versions.Version
+	var kept activity.Version
 	err := rec.awaitCallSuspension(ctx, s, r.Hold)
 	if err == nil {
 		kept, err = rec.History.Keep(ctx, s.Coordinator, Base(s.Name), r)

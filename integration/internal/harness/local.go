@@ -11,9 +11,9 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/coord/records/versions"
 	"github.com/jubatus/jubatus-go/integration/testkit/poll"
 	"github.com/jubatus/jubatus-go/integration/testkit/porttest"
+	"github.com/jubatus/jubatus-go/internal/activity"
 )
 
 // LocalMachine is a process of "jubatus up" on loopback.
@@ -113,7 +113,7 @@ func AgentAddr(t testing.TB) string {
 }
 
 // HistoryOf returns the versions of the model with a name, or of the server at an address.
-func HistoryOf(t testing.TB, model string) (all []versions.Version) {
+func HistoryOf(t testing.TB, model string) (all []activity.Version) {
 	t.Helper()
 	if err := json.Unmarshal([]byte(ExpectOutput(t, 0, "[", "model", "history", model, "--format", "json")), &all); err != nil {
 		t.Fatal(err)

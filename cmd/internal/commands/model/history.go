@@ -32,7 +32,7 @@ type versioned interface {
 	// howToKeep says how to turn versions on.
 	howToKeep() string
 	// download writes the backup or model file of a version to a path.
-	download(v versions.Version, path string) error
+	download(v activity.Version, path string) error
 	// rollBack asks for confirmation, and replaces the model. It returns lines on what has become of the replaced one.
 	rollBack(*rollback) (report string, err error)
 	// positions returns how far the model has learned its topics. limit applies to each server. After an error, the
@@ -46,7 +46,7 @@ type versioned interface {
 type target struct {
 	what    string           // Its description for the user.
 	config  string           // The configuration with which it was learned.
-	version versions.Version // Zero for a user's file.
+	version activity.Version // Zero for a user's file.
 	file    *backup.Merged   // Nil if the servers can load the version as it is stored.
 }
 
@@ -111,7 +111,7 @@ func (r *run) history(o *historyOptions) error {
 
 // timeOf formats a version's local time so that --to selects that version with it. It adds microseconds only if
 // whole seconds would select another version.
-func (l listing) timeOf(v versions.Version) string {
+func (l listing) timeOf(v activity.Version) string {
 	if t, ok := option.ParseTime(v.When(), v.Time); ok {
 		if e, _ := l.lineage.At(l.entries, t); e.Number == v.Number {
 			return v.When()
@@ -191,7 +191,7 @@ func (r *run) chosen(flag, value string) (versioned, versions.Entry, error) {
 	return m, e, err
 }
 
-func describe(v versions.Version) string {
+func describe(v activity.Version) string {
 	return fmt.Sprintf("version %d of %s, with %d examples", v.Number, v.When(), v.Examples)
 }
 
@@ -344,7 +344,7 @@ func (r *run) exporter(o *exportOptions) (name string, write func(path string, r
 }
 
 // versionExporter is like exporter for a stored version. It passes err through.
-func (r *run) versionExporter(m versioned, v versions.Version, err error) (string, func(string, *strings.Builder) error, error) {
+func (r *run) versionExporter(m versioned, v activity.Version, err error) (string, func(string, *strings.Builder) error, error) {
 	name := r.args[0]
 	if r.server != nil {
 		name = "version"

@@ -19,6 +19,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord/records/versions"
 	"github.com/jubatus/jubatus-go/integration/testkit/ledgertest"
 	"github.com/jubatus/jubatus-go/integration/testkit/nettest"
+	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/learner/disk/modelfile"
 )
 
@@ -67,18 +68,18 @@ func (s *schedule) refuses(part string, args ...string) {
 	}
 }
 
-func (s *schedule) versions() (all []versions.Version) {
+func (s *schedule) versions() (all []activity.Version) {
 	s.t.Helper()
 	s.check(json.Unmarshal([]byte(s.says("[", "history", "main", "--format", "json")), &all))
 	return all
 }
 
 // shownTime returns the time of a version in the table of history.
-func (s *schedule) shownTime(v versions.Version) string {
+func (s *schedule) shownTime(v activity.Version) string {
 	return regexp.MustCompile(fmt.Sprintf(`(?m)^%d +(\S+ \S+)`, v.Number)).FindStringSubmatch(s.says("", "history", "main"))[1]
 }
 
-func (s *schedule) lastVersion() versions.Version {
+func (s *schedule) lastVersion() activity.Version {
 	s.t.Helper()
 	all := s.versions()
 	if len(all) == 0 {
@@ -378,7 +379,7 @@ func TestChoose(t *testing.T) {
 	now := time.Date(2026, 3, 5, 15, 0, 0, 0, time.Local)
 	var all []versions.Entry
 	for i, ago := range []time.Duration{30 * time.Hour, 3 * time.Hour, time.Hour - 300*time.Millisecond} {
-		all = append(all, versions.Entry{Version: versions.Version{Number: uint64(4 + i), Time: now.Add(-ago)}})
+		all = append(all, versions.Entry{Version: activity.Version{Number: uint64(4 + i), Time: now.Add(-ago)}})
 	}
 	for text, want := range map[string]string{
 		"5": "5", "last": "6", "14:30": "6", "14:00": "5", "14:00:01": "6", all[2].Version.When(): "6", "2h": "5", "1d": "4", "2026-03-05": "4",

@@ -10,6 +10,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/cli/command"
 	"github.com/jubatus/jubatus-go/coord/records/versions"
 	"github.com/jubatus/jubatus-go/coord/records/wanted"
+	"github.com/jubatus/jubatus-go/internal/activity"
 )
 
 // This file changes which versions a model keeps.
@@ -86,11 +87,11 @@ func (u *update) confirmPolicy(before, after versions.Policy) error {
 }
 
 // keepBefore keeps a version of the current model, if it has any, before a command replaces it.
-func (r *run) keepBefore(cause string) (versions.Version, error) {
+func (r *run) keepBefore(cause string) (activity.Version, error) {
 	name := wanted.Base(r.args[0])
 	v, err := r.agents().Keep(r.ctx, name, versions.Request{Cause: cause})
 	if err != nil {
-		return versions.Version{}, fmt.Errorf("no version of %s can be kept: %w", name, err)
+		return activity.Version{}, fmt.Errorf("no version of %s can be kept: %w", name, err)
 	}
 	if v.Number != 0 {
 		r.printf("The present model of %s is version %d.\n", name, v.Number)

@@ -8,8 +8,8 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/cli/parts"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/history"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/replace"
-	"github.com/jubatus/jubatus-go/coord/records/versions"
 	"github.com/jubatus/jubatus-go/coord/records/wanted"
+	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/learner/backup"
 	"github.com/jubatus/jubatus-go/learner/engine/config"
 	"github.com/jubatus/jubatus-go/rpc/wire/positions"
@@ -41,7 +41,7 @@ func (c current) howToKeep() string {
 	return "To keep them: jubatus model update " + c.args[0] + " --keep_for 7d"
 }
 
-func (c current) download(v versions.Version, path string) error {
+func (c current) download(v activity.Version, path string) error {
 	return c.agents().Download(c.ctx, c.found, v, path)
 }
 

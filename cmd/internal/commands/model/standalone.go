@@ -12,6 +12,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/history"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/replace"
 	"github.com/jubatus/jubatus-go/coord/records/versions"
+	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/wire/positions"
 )
@@ -63,7 +64,7 @@ func (r *run) openStandalone() (standalone, error) {
 // standaloneExporter is like exporter for the present model of a standalone server. If possible, it keeps the
 // model as a version and downloads that, which does not block updates.
 func (r *run) standaloneExporter() (string, func(string, *strings.Builder) error, error) {
-	v, err := callServer[versions.Version](r, versions.MethodKeep, versions.Request{})
+	v, err := callServer[activity.Version](r, versions.MethodKeep, versions.Request{})
 	if err == nil && v.Number == 0 {
 		return "", nil, errors.New("the model has not learned anything yet")
 	}
@@ -77,7 +78,7 @@ func (r *run) standaloneExporter() (string, func(string, *strings.Builder) error
 		if err != nil {
 			return err
 		}
-		return versions.Download(r.ctx, c, copied.ID, versions.Version{Size: copied.Size}, path)
+		return versions.Download(r.ctx, c, copied.ID, activity.Version{Size: copied.Size}, path)
 	}, nil
 }
 
@@ -91,7 +92,7 @@ func (s standalone) listing() listing {
 
 func (standalone) howToKeep() string { return "To keep them, start it with --keep_for 7d" }
 
-func (s standalone) download(v versions.Version, path string) error {
+func (s standalone) download(v activity.Version, path string) error {
 	c := s.server()
 	defer c.Close()
 	return versions.Download(s.ctx, c, "", v, path)

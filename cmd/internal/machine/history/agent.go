@@ -22,6 +22,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/records/versions"
 	"github.com/jubatus/jubatus-go/coord/records/wanted"
+	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/clock"
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -59,7 +60,7 @@ func (h *history) spreadsLast(entries []versions.Entry) bool {
 
 // kept is the result of the last request for a version.
 type kept struct {
-	versions.Version
+	activity.Version
 	cause string
 	epoch uint64
 	ended time.Time
@@ -277,7 +278,7 @@ const undoDelay = 2 * time.Second
 
 // settled reports whether a version of the replaced model is no longer expected. That version must precede the
 // versions of the new model.
-func (h *history) settled(r versions.Replacement) bool {
+func (h *history) settled(r activity.Replacement) bool {
 	undone := time.Unix(0, h.undone.Load())
 	isKept := undone.After(r.Time) && !clock.InFuture(undone, time.Now())
 	return r.Cause != versions.Load || time.Since(r.Time).Abs() > undoDelay || isKept
@@ -300,7 +301,7 @@ func (a *Agent) eraseOrphans(models map[string]Model, before map[string]time.Tim
 }
 
 // Keep implements wanted.History.
-func (a *Agent) Keep(ctx context.Context, c coord.Coordinator, name string, r versions.Request) (versions.Version, error) {
+func (a *Agent) Keep(ctx context.Context, c coord.Coordinator, name string, r versions.Request) (activity.Version, error) {
 	return Client{c, a.Network}.Keep(ctx, name, r)
 }
 

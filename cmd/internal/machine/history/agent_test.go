@@ -12,10 +12,11 @@ import (
 	"github.com/jubatus/jubatus-go/coord/records/versions"
 	"github.com/jubatus/jubatus-go/coord/records/wanted"
 	"github.com/jubatus/jubatus-go/integration/testkit/coordtest"
+	"github.com/jubatus/jubatus-go/internal/activity"
 )
 
 func TestOnlyTheNewVersionIsSpreading(t *testing.T) {
-	entries := []versions.Entry{{Version: versions.Version{Number: 1}}, {Version: versions.Version{Number: 2}}}
+	entries := []versions.Entry{{Version: activity.Version{Number: 1}}, {Version: activity.Version{Number: 2}}}
 	var h history
 	h.spreading.Store(2)
 

@@ -15,6 +15,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord/ensemble"
 	"github.com/jubatus/jubatus-go/coord/records/versions"
 	"github.com/jubatus/jubatus-go/coord/records/wanted"
+	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/shell"
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/backup"
@@ -41,7 +42,7 @@ type Client struct {
 
 // Keep returns a version with the present state of the named model, and adds one if necessary. The result is zero
 // if the model keeps no versions, or has never learned anything.
-func (c Client) Keep(ctx context.Context, name string, r versions.Request) (v versions.Version, err error) {
+func (c Client) Keep(ctx context.Context, name string, r versions.Request) (v activity.Version, err error) {
 	m, err := read(ctx, c.Coordinator, func(m Model) bool { return m.Name == name })
 	if errors.Is(err, errNone) || err == nil && !m.Versions.Keeps() {
 		return v, nil
@@ -62,7 +63,7 @@ func (c Client) Keep(ctx context.Context, name string, r versions.Request) (v ve
 
 // keepOn asks an agent for a version, and waits for as long as the agent answers other calls. If replaceable is set,
 // the wait also ends when its machine turns out to be degraded, because an agent whose disk hangs still answers.
-func (c Client) keepOn(ctx context.Context, holder wanted.Machine, replaceable bool, r versions.Request) (versions.Version, error) {
+func (c Client) keepOn(ctx context.Context, holder wanted.Machine, replaceable bool, r versions.Request) (activity.Version, error) {
 	agent := holder.Agent
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -77,7 +78,7 @@ func (c Client) keepOn(ctx context.Context, holder wanted.Machine, replaceable b
 		}
 		cancel()
 	})()
-	return call[versions.Version](ctx, c.Network, agent, versions.MethodKeep, r)
+	return call[activity.Version](ctx, c.Network, agent, versions.MethodKeep, r)
 }
 
 // degraded reports whether a machine is known to be degraded.
@@ -249,7 +250,7 @@ func (f Found) try(among []wanted.Machine, number uint64, do func(wanted.Machine
 }
 
 // Download writes the backup of a version to a path. It skips damaged copies.
-func (c Client) Download(ctx context.Context, f Found, v versions.Version, path string) error {
+func (c Client) Download(ctx context.Context, f Found, v activity.Version, path string) error {
 	return f.try(f.connected, v.Number, func(m wanted.Machine) error {
 		from := c.Network.Client(m.Agent, fleet.RequestLimit)
 		defer from.Close()

@@ -12,6 +12,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/records/versions"
 	"github.com/jubatus/jubatus-go/coord/records/wanted"
+	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/files"
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/backup"
@@ -34,11 +35,11 @@ func (a *Agent) keepScheduled(ctx context.Context, c coord.Coordinator, cached M
 }
 
 // keep adds a version if the model has changed, and returns the version that has its present state.
-func (a *Agent) keep(ctx context.Context, c coord.Coordinator, r versions.Request) (versions.Version, error) {
+func (a *Agent) keep(ctx context.Context, c coord.Coordinator, r versions.Request) (activity.Version, error) {
 	h, asked := a.history(r.ID), time.Now()
 	ctx, end, err := h.Begin(ctx, r.Cause)
 	if err != nil {
-		return versions.Version{}, err
+		return activity.Version{}, err
 	}
 	defer end()
 	// A proxy sends clear and load to all servers, and each of them requests a version.
@@ -47,11 +48,11 @@ func (a *Agent) keep(ctx context.Context, c coord.Coordinator, r versions.Reques
 	}
 	m, err := read(ctx, c, withID(r.ID))
 	if err != nil || !m.Versions.Keeps() {
-		return versions.Version{}, err
+		return activity.Version{}, err
 	}
 	running := &servers{Model: m, c: c, network: a.Network, request: r}
 	if now, err := m.store(c).Read(ctx); err != nil || r.Epoch != nil && (*r.Epoch == now.Epoch.Number) == r.Previous {
-		return versions.Version{}, err
+		return activity.Version{}, err
 	}
 	if r.Previous {
 		defer func() { h.undone.Store(time.Now().UnixNano()) }()
@@ -74,22 +75,22 @@ func (a *Agent) keep(ctx context.Context, c coord.Coordinator, r versions.Reques
 }
 
 // Import implements wanted.Importer. A machine without a server of the model hands the version over afterwards.
-func (a *Agent) Import(ctx context.Context, c coord.Coordinator, id string, s wanted.Source) (versions.Version, error) {
+func (a *Agent) Import(ctx context.Context, c coord.Coordinator, id string, s wanted.Source) (activity.Version, error) {
 	path := a.Sources.Path(s.File)
 	system, err := modelfile.Describe(path)
 	if err != nil {
-		return versions.Version{}, err
+		return activity.Version{}, err
 	}
 
 	h := a.history(id)
 	ctx, end, err := h.Begin(ctx, versions.Rollback)
 	if err != nil {
-		return versions.Version{}, err
+		return activity.Version{}, err
 	}
 	defer end()
 	m, err := read(ctx, c, withID(id))
 	if err != nil {
-		return versions.Version{}, err
+		return activity.Version{}, err
 	}
 
 	running := &servers{Model: m, c: c, numbered: h.spreading.Store}

@@ -199,7 +199,7 @@ func (c Client) Await(ctx context.Context, t Target) (Result, error) {
 	if err == nil && t.Restart != "" {
 		err = c.Waiter.Model(ctx, t.Name, m.ID, nil)
 	}
-	return Result{servers, versions.Undo{Version: versions.Version{Number: loaded.Undo}, Lacking: loaded.NoUndo}}, err
+	return Result{servers, versions.Undo{Version: activity.Version{Number: loaded.Undo}, Lacking: loaded.NoUndo}}, err
 }
 
 // Advice returns the lines that say how to undo the replacement of the model with a name or an address.

@@ -12,7 +12,7 @@ import (
 )
 
 func number(key string, x float64) fv.Input {
-	return fv.Input{Key: []byte(key), Hash: fv.InputHash(0, []byte(key)), IsNumber: true, Number: x, Scale: fv.Scale{0, 1}}
+	return fv.Input{Key: []byte(key), Hash: fv.InputHash(0, []byte(key)), IsNumber: true, Number: x, Scale: fv.Scale{Unit: 1}}
 }
 
 // quadrant returns a point and whether its coordinates have the same sign, which no linear model can learn.
