@@ -28,7 +28,7 @@ tasks:
     env:
       JUBATUS_QUALITY: "1"
     cmds:
-      - go test -count=1 -timeout 1h -v -run TestQuality ./integration/quality ./learner/supervised/stacked/skew
+      - go test -count=1 -timeout 1h -v -run TestQuality ./integration/quality ./learner/features/skew
 
   lint:
     desc: Check format, code, exported names and unused functions

@@ -9,7 +9,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/engine/config"
-	"github.com/jubatus/jubatus-go/learner/supervised/stacked/skew"
+	"github.com/jubatus/jubatus-go/learner/features/skew"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 	"github.com/jubatus/jubatus-go/rpc/service"
@@ -51,8 +51,8 @@ func (s *Server) newSkewWatcher() *skewWatcher {
 		err := getColumns(call)
 		return call.Out, err
 	}
-	if describer, ok := s.engine.(skew.Describer); ok {
-		model.Describe = func(e *skew.Examples) {
+	if describer, ok := s.engine.(engine.Describer); ok {
+		model.Describe = func(e *engine.ColumnSummary) {
 			s.model.RLock()
 			defer s.model.RUnlock()
 			describer.Describe(e)

@@ -137,7 +137,7 @@ func TestGroupsOfLearner(t *testing.T) {
 			}
 		}
 	}
-	exceptions := map[string][]string{"learner/features/fv": {"learner/supervised/adaptive/neural"}, "learner": {"learner/supervised/stacked/skew"}}
+	exceptions := map[string][]string{"learner/features/fv": {"learner/supervised/adaptive/neural"}, "learner": {"learner/features/skew"}}
 	imports := ownPackages(t, "Imports")
 	for name, others := range imports {
 		if !within(name, "learner") {

@@ -173,6 +173,12 @@ type Scorer interface {
 	Score(x trial.Example, answer []byte) trial.Score
 }
 
+// Describer is an Engine that knows more about its examples than get_columns reports.
+type Describer interface {
+	// Describe completes a summary, and sets the values for the keys that Known has. The model is locked for reading.
+	Describe(e *ColumnSummary)
+}
+
 // ArrayPacker marks an Engine whose model costs much less to copy than its journal costs to replay.
 type ArrayPacker interface{ PacksArrays() }
 

@@ -21,10 +21,10 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/service"
 )
 
-// calls contains calls and their results in hexadecimal.
-type calls []struct{ method, params, result string }
+// exchanges contains calls and their results in hexadecimal.
+type exchanges []struct{ method, params, result string }
 
-func (list calls) run(t *testing.T, e engine.Engine) {
+func (list exchanges) run(t *testing.T, e engine.Engine) {
 	t.Helper()
 	call := goldentest.InProcess(e)
 	for _, c := range list {
@@ -40,7 +40,7 @@ func (list calls) run(t *testing.T, e engine.Engine) {
 }
 
 func TestWire(t *testing.T) {
-	calls{
+	exchanges{
 		{"train", "91 91 92 a141 93 90 90 90", "01"},
 		{"classify", "91 91 93 90 90 90", "91 90"},
 		{"get_labels", "90", "81 a141 01"},
@@ -78,7 +78,7 @@ func TestArgumentErrors(t *testing.T) {
 			}
 		}
 	}
-	calls{{"get_labels", "90", "80"}}.run(t, e)
+	exchanges{{"get_labels", "90", "80"}}.run(t, e)
 }
 
 // Data before one that fails are learned, those after it are not.
@@ -126,7 +126,7 @@ func TestLongMalformedList(t *testing.T) {
 	if _, err := goldentest.InProcess(e)("train", args); err != goldentest.BadArgument {
 		t.Errorf("train: %v", err)
 	}
-	calls{{"get_labels", "90", "80"}}.run(t, e)
+	exchanges{{"get_labels", "90", "80"}}.run(t, e)
 }
 
 // Whether a new label is listed after a training that changed no weight: with

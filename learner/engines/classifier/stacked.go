@@ -9,12 +9,12 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine/shared"
 	"github.com/jubatus/jubatus-go/learner/engine/waiting"
 	"github.com/jubatus/jubatus-go/learner/features/columns"
+	"github.com/jubatus/jubatus-go/learner/features/rows"
 	"github.com/jubatus/jubatus-go/learner/features/unlearner"
 	"github.com/jubatus/jubatus-go/learner/feedback/calibration"
 	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked"
-	"github.com/jubatus/jubatus-go/learner/supervised/stacked/rows"
-	"github.com/jubatus/jubatus-go/learner/supervised/stacked/skew"
+	"github.com/jubatus/jubatus-go/learner/supervised/stacked/calls"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -31,8 +31,8 @@ type stackedEngine struct {
 	quality           *evaluation.Answers    // nil if evaluation is off
 	thresholds        calibration.Thresholds // stays as it is if evaluation is off
 	answer            calibration.Answer     // memory for remember
-	handlers          rows.Handlers[[]byte, stacked.Scratch]
-	trainer           rows.Trainer[[]byte, stacked.Scratch]
+	handlers          calls.Handlers[[]byte, stacked.Scratch]
+	trainer           calls.Trainer[[]byte, stacked.Scratch]
 }
 
 func newStacked(cfg *config.Value, evaluate bool, store *waiting.Store, env engine.Env) (engine.Engine, error) {
@@ -152,7 +152,7 @@ func (e *stackedEngine) LearnBatch(c *engine.Call, b engine.Batch) error {
 
 // NewBatch implements engine.BatchLearner.
 func (e *stackedEngine) NewBatch() engine.Batch {
-	return rows.NewBatch(e.handlers.Declarations, e.model.NewLookahead(), func(truth engine.Target, spare []byte) ([]byte, error) {
+	return calls.NewBatch(e.handlers.Declarations, e.model.NewLookahead(), func(truth engine.Target, spare []byte) ([]byte, error) {
 		return append(spare[:0], truth.Label...), nil
 	})
 }
@@ -335,8 +335,8 @@ func (e *stackedEngine) Bound(bytes uint64) (overflow func() error) {
 	return e.model.Overflow
 }
 
-// Describe implements skew.Describer.
-func (e *stackedEngine) Describe(column *skew.Examples) { e.model.Describe(column) }
+// Describe implements engine.Describer.
+func (e *stackedEngine) Describe(column *engine.ColumnSummary) { e.model.Describe(column) }
 
 // Settle implements engine.Settler.
 func (e *stackedEngine) Settle() { e.model.Settle() }

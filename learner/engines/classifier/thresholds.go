@@ -1,11 +1,11 @@
 package classifier
 
 import (
+	"github.com/jubatus/jubatus-go/learner/features/rows"
 	"github.com/jubatus/jubatus-go/learner/feedback/calibration"
 	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
 	"github.com/jubatus/jubatus-go/learner/kernels/layers"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked"
-	"github.com/jubatus/jubatus-go/learner/supervised/stacked/rows"
 )
 
 // This file gives the thresholds the answers that the evaluation gets. An answer with a single label ranks nothing, and is left out.

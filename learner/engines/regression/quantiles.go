@@ -4,10 +4,10 @@ import (
 	"cmp"
 
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/features/rows"
 	"github.com/jubatus/jubatus-go/learner/feedback/calibration"
 	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked"
-	"github.com/jubatus/jubatus-go/learner/supervised/stacked/rows"
 )
 
 // This file derives quantiles from the estimates that the evaluation gets.

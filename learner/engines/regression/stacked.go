@@ -10,11 +10,11 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine/finite"
 	"github.com/jubatus/jubatus-go/learner/engine/waiting"
 	"github.com/jubatus/jubatus-go/learner/features/columns"
+	"github.com/jubatus/jubatus-go/learner/features/rows"
 	"github.com/jubatus/jubatus-go/learner/feedback/calibration"
 	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked"
-	"github.com/jubatus/jubatus-go/learner/supervised/stacked/rows"
-	"github.com/jubatus/jubatus-go/learner/supervised/stacked/skew"
+	"github.com/jubatus/jubatus-go/learner/supervised/stacked/calls"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -26,8 +26,8 @@ type stackedEngine struct {
 	quality           *evaluation.Values // nil if evaluation is off
 	errors            calibration.Errors // stays as it is if evaluation is off
 	now               func() time.Time
-	handlers          rows.Handlers[float64, stacked.Scratch]
-	trainer           rows.Trainer[float64, stacked.Scratch]
+	handlers          calls.Handlers[float64, stacked.Scratch]
+	trainer           calls.Trainer[float64, stacked.Scratch]
 }
 
 func newStacked(cfg *config.Value, evaluate bool, store *waiting.Store, env engine.Env) (engine.Engine, error) {
@@ -99,7 +99,7 @@ func (e *stackedEngine) LearnBatch(c *engine.Call, b engine.Batch) error {
 
 // NewBatch implements engine.BatchLearner.
 func (e *stackedEngine) NewBatch() engine.Batch {
-	return rows.NewBatch(e.handlers.Declarations, e.model.NewLookahead(), func(truth engine.Target, _ float64) (float64, error) {
+	return calls.NewBatch(e.handlers.Declarations, e.model.NewLookahead(), func(truth engine.Target, _ float64) (float64, error) {
 		return truth.Number, finite.Check("the target", truth.Number)
 	})
 }
@@ -223,8 +223,8 @@ func (e *stackedEngine) Bound(bytes uint64) (overflow func() error) {
 	return e.model.Overflow
 }
 
-// Describe implements skew.Describer.
-func (e *stackedEngine) Describe(column *skew.Examples) { e.model.Describe(column) }
+// Describe implements engine.Describer.
+func (e *stackedEngine) Describe(column *engine.ColumnSummary) { e.model.Describe(column) }
 
 // Settle implements engine.Settler.
 func (e *stackedEngine) Settle() { e.model.Settle() }

@@ -3,9 +3,9 @@ package stacked
 import (
 	"slices"
 
+	"github.com/jubatus/jubatus-go/learner/features/rows"
 	"github.com/jubatus/jubatus-go/learner/kernels/layers"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked/deep"
-	"github.com/jubatus/jubatus-go/learner/supervised/stacked/rows"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked/trend"
 )
 

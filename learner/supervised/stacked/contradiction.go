@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/jubatus/jubatus-go/internal/cell"
-	"github.com/jubatus/jubatus-go/learner/supervised/stacked/rows"
+	"github.com/jubatus/jubatus-go/learner/features/rows"
 )
 
 // A model forgets earlier rows only if new ones contradict them. A sudden rise of the loss does not prove that,

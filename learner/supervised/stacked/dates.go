@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/cell"
+	"github.com/jubatus/jubatus-go/learner/features/rows"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked/deep"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked/delay"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked/flat"
-	"github.com/jubatus/jubatus-go/learner/supervised/stacked/rows"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 

@@ -4,7 +4,8 @@ import (
 	"slices"
 
 	"github.com/jubatus/jubatus-go/internal/cell"
-	"github.com/jubatus/jubatus-go/learner/supervised/stacked/skew"
+	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/features/skew"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -19,8 +20,8 @@ func (t *catalog) addOffset(key string, offset int32) {
 	t.frequent.Own(row).Add(cell.AppendOffset(text[:0], offset), 1)
 }
 
-// Describe implements skew.Describer.
-func (m *Model) Describe(e *skew.Examples) {
+// Describe implements engine.Describer.
+func (m *Model) Describe(e *engine.ColumnSummary) {
 	i, ok := m.ensemble.catalog.numbers[e.Key]
 	if !ok { // the model has been replaced since the column was listed
 		return

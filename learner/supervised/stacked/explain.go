@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/jubatus/jubatus-go/learner/features/rows"
 	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
-	"github.com/jubatus/jubatus-go/learner/supervised/stacked/rows"
 )
 
 // Reasons are the parts of an answer by the places of the labels. A regression has one list, whose parts add

@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/cell"
+	"github.com/jubatus/jubatus-go/learner/features/rows"
 	"github.com/jubatus/jubatus-go/learner/features/words"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked/deep"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked/linear"
-	"github.com/jubatus/jubatus-go/learner/supervised/stacked/rows"
 )
 
 // The larger the value of a feature is, the faster models learn from it.

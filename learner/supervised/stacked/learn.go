@@ -4,9 +4,9 @@ import (
 	"math"
 	"slices"
 
+	"github.com/jubatus/jubatus-go/learner/features/rows"
 	"github.com/jubatus/jubatus-go/learner/kernels/layers"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked/deep"
-	"github.com/jubatus/jubatus-go/learner/supervised/stacked/rows"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked/selected"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked/shape"
 )

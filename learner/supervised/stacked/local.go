@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/features/rows"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked/delay"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked/flat"
-	"github.com/jubatus/jubatus-go/learner/supervised/stacked/rows"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked/selected"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )

@@ -3,12 +3,13 @@ package stacked
 import (
 	"slices"
 
+	"github.com/jubatus/jubatus-go/learner/features/rows"
 	"github.com/jubatus/jubatus-go/learner/kernels/layers"
+	"github.com/jubatus/jubatus-go/learner/supervised/stacked/calls"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked/linear"
-	"github.com/jubatus/jubatus-go/learner/supervised/stacked/rows"
 )
 
-// lookahead implements rows.Lookahead for one batch. Most categories are rare, so learning would wait first for
+// lookahead implements calls.Lookahead for one batch. Most categories are rare, so learning would wait first for
 // their slots in the index, and then for their weights. With a replica of the index, the goroutine that types
 // the rows finds their features, and the weights can be loaded while the previous row is learned.
 //
@@ -20,12 +21,12 @@ type lookahead struct {
 }
 
 // NewLookahead returns one for a typed batch.
-func (m *Model) NewLookahead() rows.Lookahead { return &lookahead{model: m} }
+func (m *Model) NewLookahead() calls.Lookahead { return &lookahead{model: m} }
 
-// Begin implements rows.Lookahead.
+// Begin implements calls.Lookahead.
 func (l *lookahead) Begin() { l.model.replica.Apply(&l.update) }
 
-// Resolve implements rows.Lookahead.
+// Resolve implements calls.Lookahead.
 func (l *lookahead) Resolve(row, next *rows.Row) {
 	index := l.model.replica.Index()
 	l.hashes = categoryHashes(l.hashes, next)
@@ -38,7 +39,7 @@ func (l *lookahead) Resolve(row, next *rows.Row) {
 	}
 }
 
-// Prefetch implements rows.Lookahead.
+// Prefetch implements calls.Lookahead.
 func (l *lookahead) Prefetch(next *rows.Row) {
 	l.model.repeats.prefetch(layers.Scramble(next.Print))
 	if l.model.ensemble.resolved(next) {
@@ -46,7 +47,7 @@ func (l *lookahead) Prefetch(next *rows.Row) {
 	}
 }
 
-// End implements rows.Lookahead.
+// End implements calls.Lookahead.
 func (l *lookahead) End() { l.model.ensemble.linear.Fill(&l.update) }
 
 // resolved reports whether a row has the numbers of its features, and no eviction has changed these since.

@@ -7,9 +7,9 @@ import (
 	"strconv"
 
 	"github.com/jubatus/jubatus-go/internal/cell"
+	"github.com/jubatus/jubatus-go/learner/features/rows"
 	"github.com/jubatus/jubatus-go/learner/kernels/layers"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked/linear"
-	"github.com/jubatus/jubatus-go/learner/supervised/stacked/rows"
 	"github.com/jubatus/jubatus-go/rpc/outcome"
 )
 

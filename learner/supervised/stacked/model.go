@@ -14,8 +14,8 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine/edition"
 	"github.com/jubatus/jubatus-go/learner/engine/shared"
 	"github.com/jubatus/jubatus-go/learner/features/columns"
+	"github.com/jubatus/jubatus-go/learner/features/rows"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked/linear"
-	"github.com/jubatus/jubatus-go/learner/supervised/stacked/rows"
 )
 
 // Wanted reports whether the configuration of a classifier or regression is for this package: it has the

@@ -3,7 +3,7 @@ package stacked
 import (
 	"math"
 
-	"github.com/jubatus/jubatus-go/learner/supervised/stacked/rows"
+	"github.com/jubatus/jubatus-go/learner/features/rows"
 )
 
 // The words, the pairs and the sequences of a short text are each scaled to one of these shares of the length that its

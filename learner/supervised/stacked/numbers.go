@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"github.com/jubatus/jubatus-go/internal/cell"
+	"github.com/jubatus/jubatus-go/learner/features/rows"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked/deep"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked/linear"
-	"github.com/jubatus/jubatus-go/learner/supervised/stacked/rows"
 )
 
 // The features of a column with numbers.

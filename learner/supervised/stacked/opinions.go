@@ -3,8 +3,8 @@ package stacked
 import (
 	"math"
 
+	"github.com/jubatus/jubatus-go/learner/features/rows"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked/flat"
-	"github.com/jubatus/jubatus-go/learner/supervised/stacked/rows"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked/shape"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )

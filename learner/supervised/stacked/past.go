@@ -5,9 +5,9 @@ import (
 	"math"
 	"strings"
 
+	"github.com/jubatus/jubatus-go/learner/features/rows"
 	"github.com/jubatus/jubatus-go/learner/kernels/layers"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked/history"
-	"github.com/jubatus/jubatus-go/learner/supervised/stacked/rows"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 

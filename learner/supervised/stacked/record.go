@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/jubatus/jubatus-go/internal/cell"
+	"github.com/jubatus/jubatus-go/learner/features/rows"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked/history"
-	"github.com/jubatus/jubatus-go/learner/supervised/stacked/rows"
 )
 
 // This file adds examples to the history of their ids; past.go reads it.

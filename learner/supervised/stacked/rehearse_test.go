@@ -4,7 +4,7 @@ import (
 	"math"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/learner/supervised/stacked/rows"
+	"github.com/jubatus/jubatus-go/learner/features/rows"
 	"github.com/jubatus/jubatus-go/rpc/datum"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )

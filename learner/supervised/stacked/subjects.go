@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"github.com/jubatus/jubatus-go/internal/cell"
+	"github.com/jubatus/jubatus-go/learner/features/rows"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked/flat"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked/history"
-	"github.com/jubatus/jubatus-go/learner/supervised/stacked/rows"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 

@@ -4,7 +4,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/jubatus/jubatus-go/learner/supervised/stacked/rows"
+	"github.com/jubatus/jubatus-go/learner/features/rows"
 )
 
 // upload is a run of rows with the same category, such as one customer's. It is a burst even if its labels or targets

@@ -3,7 +3,7 @@ package linear
 import (
 	"testing"
 
-	"github.com/jubatus/jubatus-go/learner/supervised/stacked/rows"
+	"github.com/jubatus/jubatus-go/learner/features/rows"
 )
 
 // The sample from which large counts grow does not depend on the random factor of a process's hash tables.

@@ -1,4 +1,6 @@
-package rows
+// Package calls makes the handlers of the engines that use package stacked. They decode the data of a call to typed rows
+// without the model's lock.
+package calls
 
 import (
 	"context"
@@ -8,6 +10,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cell"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/engine/waiting"
+	"github.com/jubatus/jubatus-go/learner/features/rows"
 	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
 	"github.com/jubatus/jubatus-go/rpc/datum"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -26,7 +29,7 @@ const (
 // Handlers makes the handlers of a model that learns heads of type H, such as labels. The functions that
 // they call have the model locked, and get a scratch S that later calls reuse.
 type Handlers[H, S any] struct {
-	Declarations *Source
+	Declarations *rows.Source
 	Head         func(r *mpack.Reader) (H, error)
 	Pending      *waiting.Store
 	Evaluation   evaluation.Evaluation[H] // nil if it is off
@@ -37,14 +40,14 @@ type Handlers[H, S any] struct {
 
 // batch is the memory of a call.
 type batch[H, S any] struct {
-	*Reader
+	*rows.Reader
 	block[H]
 	answers  evaluation.Batch
 	heads    [chunk]H
-	rows     [chunk]Row
-	spare    Row  // for examples that are only checked
-	borrowed Row  // the memory of borrow
-	large    bool // whether a row has needed too much memory to keep
+	rows     [chunk]rows.Row
+	spare    rows.Row // for examples that are only checked
+	borrowed rows.Row // the memory of borrow
+	large    bool     // whether a row has needed too much memory to keep
 	scratch  S
 }
 
@@ -52,7 +55,7 @@ func (h *Handlers[H, S]) handle(do func(call *engine.Call, b *batch[H, S]) error
 	return func(call *engine.Call) error {
 		b, ok := h.pool.Get().(*batch[H, S])
 		if !ok {
-			b = &batch[H, S]{Reader: NewReader(h.Declarations)}
+			b = &batch[H, S]{Reader: rows.NewReader(h.Declarations)}
 		}
 		b.large = call.Args.Len() > 1<<20 // rows keep the call's memory reachable
 		err := do(call, b)
@@ -65,9 +68,9 @@ func (h *Handlers[H, S]) handle(do func(call *engine.Call, b *batch[H, S]) error
 }
 
 // read reads a datum into a row of the batch.
-func (b *batch[H, S]) read(call *engine.Call, from *mpack.Reader, row *Row) error {
+func (b *batch[H, S]) read(call *engine.Call, from *mpack.Reader, row *rows.Row) error {
 	err := b.Read(call, from, row)
-	b.large = b.large || max(len(b.values), len(b.numbers), len(b.categories), row.Size()) > chunkSize
+	b.large = b.large || max(b.Size(), row.Size()) > chunkSize
 	return err
 }
 
@@ -85,7 +88,7 @@ func (h *Handlers[H, S]) learned(call *engine.Call, held *evaluation.Batch, head
 }
 
 // Answer appends the answer to a row.
-type Answer[S any] func(out []byte, row *Row, s *S) ([]byte, error)
+type Answer[S any] func(out []byte, row *rows.Row, s *S) ([]byte, error)
 
 // Ask returns the handler that takes a list of data, and returns the list of their answers.
 func (h *Handlers[H, S]) Ask(answer Answer[S]) engine.Handler {
@@ -166,8 +169,8 @@ func (h *Handlers[H, S]) Predict(answer Answer[S], result func(out []byte, id st
 		if err := b.read(call, &call.Args, row); err != nil {
 			return err
 		}
-		if row.badWeight != nil {
-			return row.badWeight
+		if row.BadWeight != nil {
+			return row.BadWeight
 		}
 
 		call.Acquire()
@@ -183,7 +186,7 @@ func (h *Handlers[H, S]) Predict(answer Answer[S], result func(out []byte, id st
 
 // Label returns the handler whose arguments are the id of a prediction and the right head. learn also
 // gets the earlier answer, and appends the result of the call.
-func (h *Handlers[H, S]) Label(learn func(out []byte, head H, answer []byte, row *Row, s *S) ([]byte, error)) engine.Handler {
+func (h *Handlers[H, S]) Label(learn func(out []byte, head H, answer []byte, row *rows.Row, s *S) ([]byte, error)) engine.Handler {
 	return h.handle(func(call *engine.Call, b *batch[H, S]) error {
 		id, err := call.Args.String()
 		if err != nil {
@@ -246,12 +249,4 @@ func (h *Handlers[H, S]) weighted() bool {
 		}
 	}
 	return false
-}
-
-// Datum returns the row as it was sent.
-func (r *Row) Datum() *datum.Datum {
-	var d datum.Datum
-	encoded := mpack.NewReader(r.Encoded)
-	d.Decode(&encoded) //nolint:errcheck // it has been read before, or is missing
-	return &d
 }

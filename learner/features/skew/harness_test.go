@@ -12,7 +12,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/engine/config"
 	"github.com/jubatus/jubatus-go/learner/engines/classifier"
-	"github.com/jubatus/jubatus-go/learner/supervised/stacked/skew"
+	"github.com/jubatus/jubatus-go/learner/features/skew"
 	"github.com/jubatus/jubatus-go/rpc/datum"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 	"github.com/jubatus/jubatus-go/rpc/service"
@@ -58,7 +58,7 @@ func newModel(t testing.TB, columns string) *model {
 	m := &model{t: t, handlers: e.Handlers(), random: rand.New(rand.NewPCG(1, 1))}
 	m.Model, _ = skew.NewModel(cfg)
 	m.Columns = func() ([]byte, error) { return m.call("get_columns", nil), nil }
-	m.Describe = e.(skew.Describer).Describe
+	m.Describe = e.(engine.Describer).Describe
 	return m
 }
 

@@ -2,7 +2,8 @@ package skew
 
 import (
 	"github.com/jubatus/jubatus-go/internal/cell"
-	"github.com/jubatus/jubatus-go/learner/supervised/stacked/rows"
+	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/features/rows"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -23,7 +24,7 @@ type queries struct {
 
 // column has the values of a key in the order of the queries, one for each.
 type column struct {
-	examples *Examples
+	examples *engine.ColumnSummary
 	lastRow  int
 	present  int
 
@@ -44,7 +45,7 @@ type category struct {
 }
 
 // summarize reads encoded data as a model with some columns does. It skips those that are malformed.
-func summarize(data [][]byte, declarations rows.Declarations, columns []Examples, learned map[string]bool) *queries {
+func summarize(data [][]byte, declarations rows.Declarations, columns []engine.ColumnSummary, learned map[string]bool) *queries {
 	q := &queries{distinct: map[uint64]bool{}, columns: map[string]*column{}, learned: learned, unknown: map[string]int{}}
 	for i := range columns {
 		q.columns[columns[i].Key] = &column{examples: &columns[i]}

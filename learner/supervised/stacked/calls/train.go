@@ -1,9 +1,10 @@
-package rows
+package calls
 
 import (
 	"iter"
 
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/features/rows"
 	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 	"github.com/jubatus/jubatus-go/rpc/wire/optional"
@@ -12,15 +13,15 @@ import (
 // Trainer is what Train needs of a model.
 type Trainer[H, S any] struct {
 	// Learn learns an example (exclusive lock). It first evaluates it, unless it is batched.
-	Learn func(head H, row *Row, s *S, batched bool) error
+	Learn func(head H, row *rows.Row, s *S, batched bool) error
 	// AnswerAndLearn learns an example of a typed batch, and returns the answer from before that (exclusive lock).
-	AnswerAndLearn func(head H, row *Row, s *S) (engine.Target, error)
+	AnswerAndLearn func(head H, row *rows.Row, s *S) (engine.Target, error)
 	// Preview answers an example for the evaluation of its batch (shared lock).
-	Preview func(b *evaluation.Batch, head H, row *Row, s *S)
+	Preview func(b *evaluation.Batch, head H, row *rows.Row, s *S)
 	// Note receives the notes of a batch after its examples are learned, also in a replay (exclusive lock).
 	Note func(notes []byte)
 	// Check returns the error with which Learn would refuse a row now (shared lock). It may change the row.
-	Check func(row *Row) error
+	Check func(row *rows.Row) error
 	// HasRoom reports whether the model can learn some heads without refusing or evicting any (shared
 	// lock). It is nil if the model always can.
 	HasRoom func(heads iter.Seq[H]) bool
@@ -91,7 +92,7 @@ func (c *training[H, S]) learnBlock() error {
 		c.shuffle()
 	}
 	for rest := c.examples; len(rest) > 0; {
-		var rows [chunk]*Row
+		var rows [chunk]*rows.Row
 		n := 0
 		for size := 0; n < min(chunk, len(rest)) && size < chunkSize; n++ {
 			var err error
@@ -137,7 +138,7 @@ func (c *training[H, S]) batchSize() (uint64, error) {
 }
 
 // learnChunk learns some rows, whose heads are in the batch. final reports whether they end the block.
-func (c *training[H, S]) learnChunk(rows []*Row, final bool) error {
+func (c *training[H, S]) learnChunk(rows []*rows.Row, final bool) error {
 	limit := c.handlers.limit(c.call)
 	size, _ := c.call.Number(c.batchSize) // records of release 1.4.0 lack it
 	batched := evaluation.Batched(c.call, c.held)

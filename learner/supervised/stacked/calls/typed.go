@@ -1,7 +1,8 @@
-package rows
+package calls
 
 import (
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/features/rows"
 	"github.com/jubatus/jubatus-go/learner/kernels/preload"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -12,9 +13,9 @@ type Lookahead interface {
 	// Begin precedes the first row, each time that the batch is filled.
 	Begin()
 	// Resolve sets the Features of a row, and starts to load the memory for doing so with the next one.
-	Resolve(row, next *Row)
+	Resolve(row, next *rows.Row)
 	// Prefetch starts to load what the model needs to learn a row.
-	Prefetch(next *Row)
+	Prefetch(next *rows.Row)
 	// End follows the last row that is learned.
 	End()
 }
@@ -22,7 +23,7 @@ type Lookahead interface {
 // typedBatch implements engine.Batch. It has a reader of its own, so its keys are never shared between
 // the goroutine that fills batches and the one that learns them.
 type typedBatch[H any] struct {
-	reader *Reader
+	reader *rows.Reader
 	ahead  Lookahead
 	head   func(truth engine.Target, spare H) (H, error)
 
@@ -35,8 +36,8 @@ type typedBatch[H any] struct {
 
 // NewBatch returns an empty batch that the handler of Train can learn. head converts a truth, and may
 // reuse the memory of an earlier head.
-func NewBatch[H any](d *Source, ahead Lookahead, head func(truth engine.Target, spare H) (H, error)) engine.Batch {
-	return &typedBatch[H]{reader: NewReader(d), ahead: ahead, head: head}
+func NewBatch[H any](d *rows.Source, ahead Lookahead, head func(truth engine.Target, spare H) (H, error)) engine.Batch {
+	return &typedBatch[H]{reader: rows.NewReader(d), ahead: ahead, head: head}
 }
 
 // Reset implements engine.Batch.
@@ -74,7 +75,7 @@ func (b *typedBatch[H]) Add(truth engine.Target, datum []byte) (err error) {
 
 	b.size += x.row.Size()
 	b.capacity += x.grow()
-	return x.row.badWeight
+	return x.row.BadWeight
 }
 
 // Answers implements engine.Batch.

@@ -11,6 +11,8 @@ import (
 	"strconv"
 
 	"github.com/jubatus/jubatus-go/internal/cell"
+	"github.com/jubatus/jubatus-go/rpc/datum"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
 // Row is a datum with typed values, without the missing ones. It refers to the memory of the encoded
@@ -38,9 +40,11 @@ type Row struct {
 	Features  []uint32
 	Numbering uint64
 
-	wide      bool     // whether an undeclared column has a number in full-width digits
-	dates     []*Key   // of the dates that are both a time and a string
-	badWeight error    // matters only if the row is learned
+	wide  bool   // whether an undeclared column has a number in full-width digits
+	dates []*Key // of the dates that are both a time and a string
+
+	// BadWeight says why the weight is invalid, or is nil. That matters only if the row is learned.
+	BadWeight error
 	strings   [][]byte // the members of sets, and the digits of long integers
 	text      []byte   // the memory of words and digits that are not in the datum
 }
@@ -97,7 +101,8 @@ func (r *Row) Size() int { return r.values() + len(r.Words) + len(r.Elements) }
 
 func (r *Row) values() int { return len(r.Numbers) + len(r.Categories) + len(r.Cells) }
 
-func (r *Row) reset() {
+// Reset empties the row, and keeps its memory.
+func (r *Row) Reset() {
 	*r = Row{Numbers: r.Numbers[:0], Categories: r.Categories[:0], Cells: r.Cells[:0], Words: r.Words[:0], Elements: r.Elements[:0],
 		NGrams: r.NGrams[:0], Features: r.Features[:0], strings: r.strings[:0], text: r.text[:0], Weight: 1}
 }
@@ -165,3 +170,11 @@ func Hash(h uint64, b []byte) uint64 {
 // Spread is the factor by which hash tables get positions from the upper bits of a hash. No client can
 // choose values that collide, because it is random. No result depends on it.
 var Spread = rand.Uint64() | 1
+
+// Datum returns the row as it was sent.
+func (r *Row) Datum() *datum.Datum {
+	var d datum.Datum
+	encoded := mpack.NewReader(r.Encoded)
+	d.Decode(&encoded) //nolint:errcheck // it has been read before, or is missing
+	return &d
+}

@@ -150,9 +150,9 @@ func (r *Row) setWeight(v *value) {
 	x, ok := v.read()
 	r.Weight = x
 	if !ok {
-		r.badWeight = fmt.Errorf("the weight %.100q is %.100q, which is not a number", v.key.Name, v.text)
+		r.BadWeight = fmt.Errorf("the weight %.100q is %.100q, which is not a number", v.key.Name, v.text)
 	} else if x < 0 {
-		r.badWeight = fmt.Errorf("the weight %.100q is %v, but must not be negative", v.key.Name, x)
+		r.BadWeight = fmt.Errorf("the weight %.100q is %v, but must not be negative", v.key.Name, x)
 	}
 }
 

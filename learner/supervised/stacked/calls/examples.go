@@ -1,11 +1,11 @@
-package rows
+package calls
 
 import (
 	"errors"
-	"math"
 
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/engine/finite"
+	"github.com/jubatus/jubatus-go/learner/features/rows"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -27,20 +27,20 @@ func (h *Handlers[H, S]) example(from *mpack.Reader, data func() error) (head H,
 	return head, err
 }
 
-func (h *Handlers[H, S]) readExample(call *engine.Call, b *batch[H, S], from *mpack.Reader, row *Row) (H, error) {
-	row.reset()
+func (h *Handlers[H, S]) readExample(call *engine.Call, b *batch[H, S], from *mpack.Reader, row *rows.Row) (H, error) {
+	row.Reset()
 	head, err := h.example(from, func() error { return b.read(call, from, row) })
 	if err != nil {
 		return head, err
 	}
-	return head, row.badWeight
+	return head, row.BadWeight
 }
 
 // check fails if any of n examples is malformed or, if none is, for the first one with a wrong number.
 func (h *Handlers[H, S]) check(call *engine.Call, b *batch[H, S], list mpack.Reader, n int) (wrong error) {
 	for range n {
 		start, ordinary := list, true
-		if _, err := h.example(&list, func() (err error) { ordinary, err = scan(&list); return err }); err != nil {
+		if _, err := h.example(&list, func() (err error) { ordinary, err = rows.Scan(&list); return err }); err != nil {
 			return err
 		}
 		if err := call.Steps(1 + (start.Len()-list.Len())/16); err != nil {
@@ -54,32 +54,4 @@ func (h *Handlers[H, S]) check(call *engine.Call, b *batch[H, S], list mpack.Rea
 		}
 	}
 	return wrong
-}
-
-// scan skips a datum, and reports whether all its numbers are finite.Ok.
-func scan(from *mpack.Reader) (ordinary bool, err error) {
-	lists, err := from.ArrayHeader()
-	ordinary = true
-	for i := 0; i < lists && err == nil; i++ {
-		if i > int(binaryForm) {
-			err = from.Skip()
-			continue
-		}
-		var n int
-		for n, err = from.ArrayHeader(); n > 0 && err == nil; n-- {
-			size, taken := skipShort(from.Rest(), n, form(i))
-			from.Advance(size)
-			if n -= taken; n == 0 {
-				break
-			}
-			x := 0.0
-			if i == int(numberForm) {
-				_, x, err = from.NumPair()
-			} else {
-				_, _, err = from.RawPair()
-			}
-			ordinary = ordinary && math.Abs(x) <= finite.Limit
-		}
-	}
-	return ordinary, err
 }

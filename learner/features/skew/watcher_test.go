@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/jubatus/jubatus-go/learner/supervised/stacked/skew"
+	"github.com/jubatus/jubatus-go/learner/features/skew"
 )
 
 // watched is a model with a running watcher.

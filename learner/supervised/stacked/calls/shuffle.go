@@ -1,10 +1,11 @@
-package rows
+package calls
 
 import (
 	"math/bits"
 	"math/rand/v2"
 
 	"github.com/jubatus/jubatus-go/internal/cell"
+	"github.com/jubatus/jubatus-go/learner/features/rows"
 )
 
 // shuffle puts the examples of the block in an order that depends only on their values. No example moves
@@ -48,7 +49,7 @@ const anyLength = -1
 
 // mayRefuse reports whether the model may refuse a row for the length of a vector, after it has learned the
 // previous rows of the call.
-func (c *training[H, S]) mayRefuse(row *Row) bool {
+func (c *training[H, S]) mayRefuse(row *rows.Row) bool {
 	if c.vectors == nil {
 		c.vectors = map[uint64]int{}
 	}

@@ -1,4 +1,4 @@
-package rows
+package calls
 
 // preview lets the model answer a sample of the block, before it is shuffled or learned.
 func (c *training[H, S]) preview() error {

@@ -1,17 +1,18 @@
 package skew
 
 import (
+	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/engine/config"
 	"github.com/jubatus/jubatus-go/learner/engine/edition"
-	"github.com/jubatus/jubatus-go/learner/supervised/stacked/rows"
+	"github.com/jubatus/jubatus-go/learner/features/rows"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
 // Model gives access to what a model knows about its examples. Its functions lock the model themselves.
 type Model struct {
-	Config   func() *config.Value   // returns a valid one with the present declarations
-	Columns  func() ([]byte, error) // returns the result of get_columns without optional fields
-	Describe func(*Examples)        // nil unless the engine is a Describer
+	Config   func() *config.Value        // returns a valid one with the present declarations
+	Columns  func() ([]byte, error)      // returns the result of get_columns without optional fields
+	Describe func(*engine.ColumnSummary) // nil unless the engine is a Describer
 }
 
 // NewModel returns the model for a valid configuration, without its other functions. It fails for an edition without columns.

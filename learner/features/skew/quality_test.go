@@ -9,7 +9,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/integration/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/cell"
-	"github.com/jubatus/jubatus-go/learner/supervised/stacked/skew"
+	"github.com/jubatus/jubatus-go/learner/features/skew"
 )
 
 // The rows of real streams and tables cause no warning, whether the model learns them 200 rows late or stops after 70 %.

@@ -54,8 +54,8 @@ func describe(r *Reader, encoded []byte) (text string, print uint64) {
 	from := mpack.NewReader(slices.Concat(encoded, make([]byte, 64)))
 	if err := r.Read(nil, &from, &row); err != nil {
 		return err.Error(), 0
-	} else if row.badWeight != nil {
-		return row.badWeight.Error(), 0
+	} else if row.BadWeight != nil {
+		return row.BadWeight.Error(), 0
 	}
 	var all []string
 	for _, n := range row.Numbers {
@@ -142,7 +142,7 @@ func FuzzRead(f *testing.F) {
 		}
 		whole := mpack.NewReader(slices.Concat(encoded, make([]byte, 64)))
 		scanned := whole
-		_, scanErr := scan(&scanned)
+		_, scanErr := Scan(&scanned)
 		if err := datum.Check(&whole); (err == nil) != (scanErr == nil) || err != nil && first != err.Error() {
 			t.Errorf("datum.Check: %v; scan: %v; Read: %s", err, scanErr, first)
 		}

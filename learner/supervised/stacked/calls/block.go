@@ -1,6 +1,9 @@
-package rows
+package calls
 
-import "github.com/jubatus/jubatus-go/rpc/mpack"
+import (
+	"github.com/jubatus/jubatus-go/learner/features/rows"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
 
 // A block is the part of a call that is read before any of it is learned. Nearly all calls are one block.
 const (
@@ -32,7 +35,7 @@ type example struct {
 // cached is an example that has been read.
 type cached[H any] struct {
 	head     H
-	row      Row
+	row      rows.Row
 	capacity int // the largest size that the row has had
 }
 
@@ -98,7 +101,7 @@ func (b *block[H]) trim() {
 }
 
 // load returns an example of the block. Unless that is cached, it is read into a row.
-func (c *training[H, S]) load(x example, into *Row) (H, *Row, error) {
+func (c *training[H, S]) load(x example, into *rows.Row) (H, *rows.Row, error) {
 	if x.cached >= 0 {
 		found := c.cache[x.cached]
 		return found.head, &found.row, c.call.Steps(found.row.Size())
@@ -117,7 +120,7 @@ func (c *training[H, S]) head(x example) H {
 
 // borrow returns a copy of a row for a question to the model, which resolves values in place. The row itself
 // must reach Learn as it does in a replay. The copy is valid until the next one is made.
-func (b *batch[H, S]) borrow(row *Row) *Row {
+func (b *batch[H, S]) borrow(row *rows.Row) *rows.Row {
 	memory := b.borrowed
 	b.borrowed = *row
 	b.borrowed.Numbers = append(memory.Numbers[:0], row.Numbers...)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/cell"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/engine/finite"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -61,7 +62,7 @@ const (
 // Read reads the next datum into a row. Its errors are those of datum.Datum.Decode, a *finite.Error, or
 // the reason why a value does not fit its declaration. call may be nil.
 func (r *Reader) Read(call *engine.Call, from *mpack.Reader, row *Row) error {
-	row.reset()
+	row.Reset()
 	r.keys.trim()
 	encoded := from.Rest()
 	if err := r.decode(from, row); err != nil {
@@ -239,3 +240,34 @@ func (v *value) decode(from *mpack.Reader, row *Row) (name []byte, err error) {
 	}
 	return name, nil
 }
+
+// Scan skips a datum, and reports whether all its numbers are finite.Ok.
+func Scan(from *mpack.Reader) (ordinary bool, err error) {
+	lists, err := from.ArrayHeader()
+	ordinary = true
+	for i := 0; i < lists && err == nil; i++ {
+		if i > int(binaryForm) {
+			err = from.Skip()
+			continue
+		}
+		var n int
+		for n, err = from.ArrayHeader(); n > 0 && err == nil; n-- {
+			size, taken := skipShort(from.Rest(), n, form(i))
+			from.Advance(size)
+			if n -= taken; n == 0 {
+				break
+			}
+			x := 0.0
+			if i == int(numberForm) {
+				_, x, err = from.NumPair()
+			} else {
+				_, _, err = from.RawPair()
+			}
+			ordinary = ordinary && math.Abs(x) <= finite.Limit
+		}
+	}
+	return ordinary, err
+}
+
+// Size returns the length of the longest buffer that the last datum has needed.
+func (r *Reader) Size() int { return max(len(r.values), len(r.numbers), len(r.categories)) }

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"github.com/jubatus/jubatus-go/learner/engine"
 )
 
 // unseen finds categories that no example had. Ids are always new, so in a column of many different values, an
@@ -11,19 +13,19 @@ import (
 func unseen(c *column, _ *queries) *Finding {
 	const fewestForms = 4 // learned values, to show what the others look like
 	e := c.examples
-	few := e.coverage() >= 0.9
+	few := coverage(e) >= 0.9
 	if c.stepwise || !few && len(e.Frequent) < fewestForms {
 		return nil
 	}
 
 	var texts []string
 	for _, x := range c.categories {
-		if !e.knows(x) && (few || !e.resembles(x.text)) {
+		if !knows(e, x) && (few || !resembles(e, x.text)) {
 			texts = append(texts, x.text)
 		}
 	}
 
-	least := grossShare + min(1-e.coverage(), 0.5)
+	least := grossShare + min(1-coverage(e), 0.5)
 	if len(texts) < fewestQueries || share(len(texts), c.present) < least {
 		return nil
 	}
@@ -36,17 +38,17 @@ func unseen(c *column, _ *queries) *Finding {
 }
 
 // knows reports whether an example may have had a category.
-func (e *Examples) knows(x category) bool {
+func knows(e *engine.ColumnSummary, x category) bool {
 	if e.Known != nil {
 		return e.Known[x.hash]
 	}
-	listed := slices.ContainsFunc(e.Frequent, func(v Value) bool { return strings.EqualFold(v.Text, x.text) })
-	return listed || e.coverage() < 1
+	listed := slices.ContainsFunc(e.Frequent, func(v engine.Frequency) bool { return strings.EqualFold(v.Text, x.text) })
+	return listed || coverage(e) < 1
 }
 
 // resembles reports whether a frequent value has the same classes of characters as a text, and about its length.
-func (e *Examples) resembles(text string) bool {
-	return slices.ContainsFunc(e.Frequent, func(v Value) bool {
+func resembles(e *engine.ColumnSummary, text string) bool {
+	return slices.ContainsFunc(e.Frequent, func(v engine.Frequency) bool {
 		sameLetters := strings.ContainsFunc(text, unicode.IsLetter) == strings.ContainsFunc(v.Text, unicode.IsLetter)
 		sameDigits := strings.ContainsFunc(text, unicode.IsDigit) == strings.ContainsFunc(v.Text, unicode.IsDigit)
 		return sameLetters && sameDigits && len(text) < 2*len(v.Text) && len(v.Text) < 2*len(text)

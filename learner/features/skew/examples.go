@@ -7,36 +7,9 @@ import (
 	"slices"
 
 	"github.com/jubatus/jubatus-go/internal/cell"
+	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
-
-// Examples describes the learned values of a column.
-type Examples struct {
-	Key       string
-	Kind      cell.Kind
-	Count     float64 // of the examples that have the column
-	Low, High float64 // of its numbers
-	Frequent  []Value // the most frequent categories
-
-	// Only a Describer sets the remaining fields.
-	Share      float64         // of all examples that have the column
-	OtherKinds float64         // the share of its values that have another kind
-	Sample     []float64       // of its numbers
-	Offsets    []Value         // of its times, such as +09:00
-	Known      map[uint64]bool // for each category of the queries, by its hash
-}
-
-// Value is a text with its number of occurrences.
-type Value struct {
-	Text  string
-	Count float64
-}
-
-// Describer is an engine that knows more about its examples than get_columns reports.
-type Describer interface {
-	// Describe completes a description, and sets the values for the keys that Known has. The model is locked for reading.
-	Describe(e *Examples)
-}
 
 // columnFields is the number of fields of a column in the result of get_columns, without the optional ones.
 const columnFields = 8
@@ -48,7 +21,7 @@ const fewestExamples = 100
 const maxColumns = 1024
 
 // readExamples returns the comparable columns in a result of get_columns, and the keys of all columns.
-func readExamples(result []byte) (columns []Examples, keys map[string]bool, err error) {
+func readExamples(result []byte) (columns []engine.ColumnSummary, keys map[string]bool, err error) {
 	keys = map[string]bool{}
 	d := mpack.Decode(new(mpack.NewReader(result)))
 	for n := d.Array(); n > 0 && d.Err() == nil; n-- {
@@ -59,13 +32,13 @@ func readExamples(result []byte) (columns []Examples, keys map[string]bool, err 
 		}
 	}
 
-	slices.SortStableFunc(columns, func(a, b Examples) int { return cmp.Compare(b.Count, a.Count) })
+	slices.SortStableFunc(columns, func(a, b engine.ColumnSummary) int { return cmp.Compare(b.Count, a.Count) })
 	return columns[:min(len(columns), maxColumns)], keys, d.Err()
 }
 
-func readColumn(d *mpack.Decoder) Examples {
+func readColumn(d *mpack.Decoder) engine.ColumnSummary {
 	d.ArrayOf(columnFields)
-	e := Examples{Key: d.String(), OtherKinds: 0.5} // the kind is that of most values
+	e := engine.ColumnSummary{Key: d.String(), OtherKinds: 0.5} // the kind is that of most values
 	e.Kind, _ = cell.KindNamed(d.String())
 	d.Skip() // declared
 	e.Count = float64(d.Uint64())
@@ -76,17 +49,17 @@ func readColumn(d *mpack.Decoder) Examples {
 }
 
 // ReadValues reads [[text, count]…].
-func ReadValues(d *mpack.Decoder) []Value {
-	return mpack.List(d, func(d *mpack.Decoder) Value {
+func ReadValues(d *mpack.Decoder) []engine.Frequency {
+	return mpack.List(d, func(d *mpack.Decoder) engine.Frequency {
 		d.ArrayOf(2)
-		return Value{d.String(), float64(d.Uint64())}
+		return engine.Frequency{d.String(), float64(d.Uint64())}
 	})
 }
 
 // coverage returns a lower bound for the share of the examples that have one of the frequent values.
-func (e *Examples) coverage() float64 { return total(e.Frequent) / e.Count }
+func coverage(e *engine.ColumnSummary) float64 { return total(e.Frequent) / e.Count }
 
-func total(values []Value) (sum float64) {
+func total(values []engine.Frequency) (sum float64) {
 	for _, v := range values {
 		sum += v.Count
 	}
