@@ -22,7 +22,7 @@ func (j *endingReplay) Ready() (err error) {
 }
 
 func TestRefusalAtTheEndOfReplay(t *testing.T) {
-	s := &Server{journal: &endingReplay{progress: errors.New(service.Restoring)}}
+	s := &admission{model: &servedModel{journal: &endingReplay{progress: errors.New(service.Restoring)}}}
 	for _, want := range []string{service.Restoring, service.NotReady} {
 		if err := s.refusalError(&service.Method{}, &lifecycle.State{Phase: lifecycle.Restoring}); !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("got %q, want %q", err, want)

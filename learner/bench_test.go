@@ -19,12 +19,12 @@ func benchmarkNode(b *testing.B) (*Server, func() error) {
 	}
 	cfg := &config.Value{Kind: config.Object, Members: []config.Member{
 		{Name: "window_size", Value: &config.Value{Kind: config.Integer, Int: 128}}}}
-	if s.engine, err = newSums(cfg, engine.Env{}); err != nil {
+	if s.model.engine, err = newSums(cfg, engine.Env{}); err != nil {
 		b.Fatal(err)
 	}
 	svc, _ := service.Lookup("stat")
 	m, _ := svc.Method("clear")
-	h := s.wrapEngineHandler(m, s.engine.Handlers()["clear"])
+	h := s.executor.wrapEngineHandler(m, s.model.engine.Handlers()["clear"])
 	req := &rpc.Request{Params: mpack.AppendRaw(mpack.AppendArrayHeader(nil, 1), "name")}
 	out := make([]byte, 0, 64)
 	return s, func() error {

@@ -69,9 +69,9 @@ func TestCalibrationIsReplayed(t *testing.T) {
 				r.must(t, "label", "", r.must(t, "predict", "", numbered(0.5)).(goldentest.List)[0], c.truth(0.5, 9))
 			},
 		} {
-			before := r.storedEngine.Pack(nil)
+			before := r.model.storedEngine.Pack(nil)
 			learn()
-			_, record, _ := strings.Cut(string(r.storedEngine.Pack(nil)), "jubatus answers")
+			_, record, _ := strings.Cut(string(r.model.storedEngine.Pack(nil)), "jubatus answers")
 			if want = c.ask(t, r); want == empty || strings.HasSuffix(string(before), record) {
 				t.Errorf("step %d changes nothing: %s", i, want)
 			}

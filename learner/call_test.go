@@ -101,7 +101,7 @@ func TestUpdateCount(t *testing.T) {
 	}
 	for _, s := range steps {
 		r.call(t, s.method, s.args...)
-		if got := r.updates.Load(); got != s.want {
+		if got := r.executor.updates.Load(); got != s.want {
 			t.Errorf("after %s: %d updates, want %d", s.name, got, s.want)
 		}
 	}
@@ -130,7 +130,7 @@ func TestHandlersMustFitTheTable(t *testing.T) {
 	}
 	for want, change := range tests {
 		r := prepare(t)
-		r.factory = func(v *config.Value, env engine.Env) (engine.Engine, error) {
+		r.model.factory = func(v *config.Value, env engine.Env) (engine.Engine, error) {
 			e, err := newSums(v, env)
 			return &misfit{e, change}, err
 		}
@@ -198,7 +198,7 @@ func TestConcurrentCalls(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	if got, want := r.updates.Load(), uint64(1+clients*rounds+2*clients); got != want {
+	if got, want := r.executor.updates.Load(), uint64(1+clients*rounds+2*clients); got != want {
 		t.Errorf("%d updates, want %d", got, want)
 	}
 }
@@ -212,7 +212,7 @@ func BenchmarkCall(b *testing.B) {
 			b.Fatal(err)
 		}
 	}
-	if s.updates.Load() == 0 {
+	if s.executor.updates.Load() == 0 {
 		b.Fatal("no updates")
 	}
 }

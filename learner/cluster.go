@@ -186,8 +186,8 @@ func (c *cluster) readLockAndFetchConfig(ctx context.Context, own string) (text,
 // createMixer creates the mixer of a server whose engine exists.
 func (c *cluster) createMixer(s *Server) (err error) {
 	server := &member.Server{
-		Member: c.member, Life: s.life, Config: s.configText, Fits: s.isCompatibleConfig, Divided: c.service.Divided,
-		Find: s.files.findPath, Unpack: s.prepareModelFromFile, ConfigFor: s.configForLoadedModel, Scratch: s.loadIntoScratchEngine, Protocol: member.Unmanaged{},
+		Member: c.member, Life: s.life, Config: s.model.configText, Fits: s.model.isCompatibleConfig, Divided: c.service.Divided,
+		Find: s.files.findPath, Unpack: s.files.prepareModelFromFile, ConfigFor: s.model.configForLoadedModel, Scratch: s.model.loadIntoScratchEngine, Protocol: member.Unmanaged{},
 		Keep: c.archiveVersion, Retired: s.rememberReplacedModel, Previous: s.previous.readModelFile, Preserve: s.clearModelKeepPredictions,
 		Watched: c.watchdog.Call,
 	}
@@ -200,11 +200,11 @@ func (c *cluster) createMixer(s *Server) (err error) {
 	c.mixer, err = mix.New(c.Settings, mix.Server{
 		Type: c.Type, Name: c.Name, Self: c.self,
 		Coordinator: c.coordinator, Presence: c.presence, View: c.view,
-		Engine: s.storedEngine, Model: &s.model, RPC: s.rpcServer, Version: &s.version, State: s.durable,
-		Ready: s.checkMayMix, Load: s.loadBackup, FinishUpdates: s.finishUpdates, Shutdown: c.requestShutdown,
+		Engine: s.model.storedEngine, Model: &s.model.RWMutex, RPC: s.rpcServer, Version: &s.model.version, State: s.model.durable,
+		Ready: s.admission.checkMayMix, Load: s.loadBackup, FinishUpdates: s.admission.finishUpdates, Shutdown: c.requestShutdown,
 		Dial: c.Dial, Log: c.Log, Membership: server,
 	})
-	c.membership, c.state = server, s.durable
+	c.membership, c.state = server, s.model.durable
 	return err
 }
 

@@ -67,14 +67,14 @@ func (s *Server) handleHold(_ context.Context, req *rpc.Request, out []byte) ([]
 
 	// The address may have belonged to a server of another cluster a moment ago.
 	sameCluster := string(name) == s.opts.Name && string(typ) == s.opts.Type
-	if !sameCluster || !s.mayHold() {
+	if !sameCluster || !s.admission.mayHold() {
 		return nil, errNoHolder
 	}
 
-	has, err := s.durable.Hold(batch, s.checkReady)
+	has, err := s.model.durable.Hold(batch, s.admission.checkReady)
 
 	// A server that has begun to leave may have looked for copies to share before these arrived.
-	if err == nil && !s.mayHold() {
+	if err == nil && !s.admission.mayHold() {
 		return nil, errNoHolder
 	}
 	return mpack.AppendUint(out, has), err
@@ -82,10 +82,10 @@ func (s *Server) handleHold(_ context.Context, req *rpc.Request, out []byte) ([]
 
 // mayHold reports whether the server would share the copies that it stores now. A member does so even if it has to copy the
 // cluster's model first.
-func (s *Server) mayHold() bool {
-	phase := s.life.State().Phase
-	member := phase == lifecycle.Serving || phase == lifecycle.Joining && s.cluster.member.Serving()
-	return member && s.durable != nil && s.durable.Holds()
+func (a *admission) mayHold() bool {
+	phase := a.life.State().Phase
+	member := phase == lifecycle.Serving || phase == lifecycle.Joining && a.cluster.member.Serving()
+	return member && a.model.durable != nil && a.model.durable.Holds()
 }
 
 var errOwesCopies = errors.New("it has copies of another server's updates, which no MIX has shared")

@@ -109,7 +109,7 @@ func TestLargeModelsInClusters(t *testing.T) {
 
 	// The journal leads to the present model, whoever has learned what is in it.
 	second.model.RLock()
-	want, name := second.engine.Pack(nil), second.version.Name
+	want, name := second.model.engine.Pack(nil), second.model.version.Name
 	second.model.RUnlock()
 	store, err := storeOf(second.kill(t), second.opts.serverID())
 	if err == nil {

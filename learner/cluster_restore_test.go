@@ -57,7 +57,7 @@ func TestServersRestoreAnEmptiedTree(t *testing.T) {
 func TestServerRestoresTheRecordOfItsPart(t *testing.T) {
 	simulateLoss(t, "stat", `{"window_size": 100}`, func(c *unmanagedCluster, lose func()) {
 		r := prepareMember(c.t, c.service, func(o *Options) { o.Type, o.CompatibilityMode, o.State = c.typ, true, c.t.TempDir() })
-		r.factory = stat.New
+		r.model.factory = stat.New
 		r.run(c.t)
 		r.waitActive(c.t, c.service)
 		lose()

@@ -157,7 +157,7 @@ func (r *running) documents(t *testing.T) int64 {
 	t.Helper()
 	r.model.RLock()
 	defer r.model.RUnlock()
-	model, err := goldentest.Decode(r.engine.Pack(nil))
+	model, err := goldentest.Decode(r.model.engine.Pack(nil))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -268,7 +268,7 @@ func TestFloor(t *testing.T) {
 	defer func() {
 		if t.Failed() {
 			for _, r := range nodes {
-				t.Log(r.log, r.durable.Kept(), r.version.Changes)
+				t.Log(r.log, r.model.durable.Kept(), r.model.version.Changes)
 			}
 		}
 	}()

@@ -393,7 +393,7 @@ func TestJoinerGetsTheModel(t *testing.T) {
 		if got, want := m.labels(t), "[{no 1} {yes 1}]"; got != want {
 			t.Errorf("labels %s, want %s", got, want)
 		}
-		if err := m.checkReady(); err != nil {
+		if err := m.admission.checkReady(); err != nil {
 			t.Errorf("an active node is not ready: %v", err)
 		}
 	}
@@ -412,7 +412,7 @@ func TestJoinerGetsTheModel(t *testing.T) {
 	if c.status(t)["linear_mixer.is_obsolete"] != "1" || children(t, bad, activesDir) != "[]" {
 		t.Error("it is active without a model")
 	}
-	if c.checkReady() == nil {
+	if c.admission.checkReady() == nil {
 		t.Error("it is ready without a model")
 	}
 }

@@ -14,11 +14,11 @@ import (
 // This file connects a server with the column declarations of its model, which a load or clear can change.
 
 // modelConfig returns the text of the configuration with the column declarations of the present model.
-func (s *Server) modelConfig() string { return s.storedEngine.Declarations.Present().Text }
+func (s *servedModel) modelConfig() string { return s.storedEngine.Declarations.Present().Text }
 
 // configForLoadedModel returns the configuration that the server has after loading a model. The parameter learned is the
 // configuration with which that model was trained. It implements member.Server.ConfigFor.
-func (s *Server) configForLoadedModel(learned string) string {
+func (s *servedModel) configForLoadedModel(learned string) string {
 	c, err := s.storedEngine.Declarations.For(learned)
 	if err != nil {
 		// The error can be ignored, because loading the model later fails on the same configuration (see
@@ -30,7 +30,7 @@ func (s *Server) configForLoadedModel(learned string) string {
 
 // checkAddedColumns fails if the model in f, whose configuration is learned, has learned a column with another kind than the server
 // declares. Only the model knows that, so it is decoded into a second engine if there are such declarations.
-func (s *Server) checkAddedColumns(f *modelfile.File, learned *config.Value) error {
+func (s *servedModel) checkAddedColumns(f *modelfile.File, learned *config.Value) error {
 	added := declared.Added(s.opts.Type, learned, s.config)
 	if len(added) == 0 {
 		return nil
@@ -55,7 +55,7 @@ func (s *Server) checkAddedColumns(f *modelfile.File, learned *config.Value) err
 // retryIfColumnsChanged returns a handler that calls query, and calls it again if the model's column declarations have
 // changed meanwhile. A query decodes its data before it locks the model, so the model may have been replaced by one for
 // which the data must be decoded differently.
-func (s *Server) retryIfColumnsChanged(query rpc.Handler) rpc.Handler {
+func (s *servedModel) retryIfColumnsChanged(query rpc.Handler) rpc.Handler {
 	declarations := s.storedEngine.Declarations
 	if !declarations.Variable() {
 		return query

@@ -270,8 +270,8 @@ func TestQueryIsRepeatedAfterLoad(t *testing.T) {
 	nettest.Simulate(t, func(t *testing.T) {
 		file, _ := learnedFile(t, asDates)
 		r := startDeclaring(t, asText, "")
-		query := r.retryIfColumnsChanged(func(context.Context, *rpc.Request, []byte) ([]byte, error) {
-			readBy := r.modelConfig()
+		query := r.model.retryIfColumnsChanged(func(context.Context, *rpc.Request, []byte) ([]byte, error) {
+			readBy := r.model.modelConfig()
 			if readBy == declaring(asText) {
 				r.loadContent(t, file)
 			}
@@ -286,7 +286,7 @@ func TestQueryIsRepeatedAfterLoad(t *testing.T) {
 func TestSaveDuringLoad(t *testing.T) {
 	nettest.Simulate(t, func(t *testing.T) {
 		r := startDeclaring(t, asText, "")
-		state := r.storedEngine.Declarations
+		state := r.model.storedEngine.Declarations
 		loaded, _ := state.For(declaring(asDates))
 		pack := r.files.Copies.Pack
 		r.files.Copies.Pack = func(b []byte) []byte {
@@ -300,7 +300,7 @@ func TestSaveDuringLoad(t *testing.T) {
 		}
 
 		state.Use(state.Given())
-		head, model, err := r.packModelWithFileHeader(t.Context(), "m")
+		head, model, err := r.files.packModelWithFileHeader(t.Context(), "m")
 		if err != nil || !strings.Contains(string(head), loaded.Text) {
 			t.Fatalf("an export begins with %q: %v", head, err)
 		}
@@ -413,7 +413,7 @@ func TestUsersDeclarationsForATrainedModel(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		labels, size := r.labels(t), len(engine.AppendState(nil, r.engine))
+		labels, size := r.labels(t), len(engine.AppendState(nil, r.model.engine))
 		r.stop(t)
 
 		prepare(t, declare(`"x": "category"`, state)...).fails(t)
@@ -428,7 +428,7 @@ func TestUsersDeclarationsForATrainedModel(t *testing.T) {
 		if r.labels(t) != labels || ask(0) != ask(1) {
 			t.Errorf("the model has the labels %s, and answers %s and %s", r.labels(t), ask(0), ask(1))
 		}
-		if now := len(engine.AppendState(nil, r.engine)); now > size-200*8 {
+		if now := len(engine.AppendState(nil, r.model.engine)); now > size-200*8 {
 			t.Errorf("the network keeps its rows with the column: the state has %d of %d bytes", now, size)
 		}
 		r.must(t, "train", "", examples)

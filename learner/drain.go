@@ -29,10 +29,10 @@ const (
 // covers every acknowledged update. Clients can no longer find the server, but it
 // answers all calls until none has arrived for a moment. Then it rejects
 // updates and still answers calls that only read.
-func (s *Server) finishUpdates(ctx context.Context) {
-	s.callTracker.awaitPauseInCalls(ctx)
-	s.life.End(lifecycle.Leaving)
-	s.callTracker.awaitUpdates(ctx)
+func (a *admission) finishUpdates(ctx context.Context) {
+	a.callTracker.awaitPauseInCalls(ctx)
+	a.life.End(lifecycle.Leaving)
+	a.callTracker.awaitUpdates(ctx)
 }
 
 // callTracker counts the calls in progress that change the model, so that a leaving server can wait for them. It uses

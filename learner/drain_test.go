@@ -43,7 +43,7 @@ func TestDrained(t *testing.T) {
 		r := startMember(t, newService(t, perceptron))
 		r.train(t, "yes", "x", 1)
 		begin := time.Now()
-		r.finishUpdates(t.Context())
+		r.admission.finishUpdates(t.Context())
 		if took := time.Since(begin); took != quietPeriod {
 			t.Errorf("drained for %v", took)
 		}
@@ -52,7 +52,7 @@ func TestDrained(t *testing.T) {
 		}
 		r.must(t, "classify", "", []any{})
 		r.must(t, "clear", "") // goes to all servers
-		if n := r.updates.Load(); n != 2 {
+		if n := r.executor.updates.Load(); n != 2 {
 			t.Errorf("%d updates, want one of train and one of clear", n)
 		}
 	})
@@ -71,7 +71,7 @@ func TestDrainIsBounded(t *testing.T) {
 			}
 		})
 		begin := time.Now()
-		r.finishUpdates(t.Context())
+		r.admission.finishUpdates(t.Context())
 		took := time.Since(begin)
 		cancel()
 		calling.Wait()
@@ -114,7 +114,7 @@ func TestDrainLosesNothing(t *testing.T) {
 						}
 					}
 				})
-				poll.Until(t, "b has learned something", func() bool { return b.updates.Load() > 20 })
+				poll.Until(t, "b has learned something", func() bool { return b.executor.updates.Load() > 20 })
 				stop(t, b, func(path string) {
 					if err := look.Delete(t.Context(), path); err != nil {
 						t.Error(err)

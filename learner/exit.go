@@ -3,6 +3,7 @@ package learner
 import (
 	"context"
 	"errors"
+	"log/slog"
 
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/daemon"
@@ -29,7 +30,7 @@ func (s *Server) exitError(ctx context.Context, err error) error {
 }
 
 // configError logs message about an invalid configuration at level ERROR, and returns the *daemon.ExitError for it.
-func (s *Server) configError(message string, err error) error {
-	s.log.ErrorContext(activity.Lines, message)
+func configError(log *slog.Logger, message string, err error) error {
+	log.ErrorContext(activity.Lines, message)
 	return &daemon.ExitError{Code: 1, Message: message, Err: err}
 }

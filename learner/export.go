@@ -29,19 +29,19 @@ const exportIdleTimeout = time.Minute
 // copyModel copies the model in memory for a command that exports it, and returns the id and size with which the
 // command downloads the copy. It drops any earlier copy. It handles versions.MethodCopy.
 func (h *versionHistory) copyModel(ctx context.Context, _ versions.Request) (versions.Copy, error) {
-	s, e := h.n, &h.exports
-	if err := s.checkReady(); err != nil {
+	e := &h.exports
+	if err := h.admission.checkReady(); err != nil {
 		return versions.Copy{}, err
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.drop()
-	if s.durable != nil {
-		if err := s.durable.CheckMemory(); err != nil {
+	if h.model.durable != nil {
+		if err := h.model.durable.CheckMemory(); err != nil {
 			return versions.Copy{}, err
 		}
 	}
-	head, model, err := s.packModelWithFileHeader(ctx, "export")
+	head, model, err := h.files.packModelWithFileHeader(ctx, "export")
 	if err != nil {
 		return versions.Copy{}, err
 	}

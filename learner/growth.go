@@ -286,7 +286,7 @@ func (g *sizeLimiter) delegateLimitToEngine(e engine.Bounded, model *sync.RWMute
 
 // temporaryBytes returns the number of bytes on the heap that will be released soon.
 func (s *Server) temporaryBytes() int64 {
-	copies := s.files.Copies.Size() + s.journal.Copies()
+	copies := s.files.Copies.Size() + s.model.journal.Copies()
 	if s.cluster != nil {
 		copies += s.cluster.mixer.Stats().Copies
 	}
@@ -294,9 +294,8 @@ func (s *Server) temporaryBytes() int64 {
 }
 
 // currentMixSummary returns what the size limiter needs to know about MIX: the number of peers and rounds, and whether
-// the server has unshared updates.
-func (s *Server) currentMixSummary() mixSummary {
-	c := s.cluster
+// the server has unshared updates. c may be nil.
+func (c *cluster) currentMixSummary() mixSummary {
 	if c == nil {
 		return mixSummary{}
 	}

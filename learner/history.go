@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"os"
 	"sync"
 	"sync/atomic"
@@ -19,7 +20,16 @@ import (
 
 // versionHistory manages the archived versions of a standalone server's model. In a cluster, agents manage them.
 type versionHistory struct {
-	n        *Server
+	opts      *Options
+	log       *slog.Logger
+	model     *servedModel
+	files     *modelFiles
+	previous  *previousModels
+	admission *admission
+
+	// modelVersionMetadata describes the present model.
+	modelVersionMetadata func() (versions.Report, error)
+
 	archiver versions.Archiver
 
 	// settings is set before the server serves. Its retention policy does not change afterwards. Its other fields are
@@ -44,7 +54,11 @@ func (s *Server) registerVersionMethods() {
 		versions.Handle(s.rpcServer, versions.MethodReport, s.handleVersionReport)
 		return
 	}
-	h := &versionHistory{n: s, archiver: versions.Archiver{Store: s.opts.Versions.Store, ID: standaloneID}, modelReplaced: make(chan struct{}, 1)}
+	h := &versionHistory{
+		opts: &s.opts, log: s.log, model: s.model, files: s.files, previous: s.previous, admission: s.admission,
+		modelVersionMetadata: s.modelVersionMetadata,
+		archiver:             versions.Archiver{Store: s.opts.Versions.Store, ID: standaloneID}, modelReplaced: make(chan struct{}, 1),
+	}
 	h.lastReplacement.Store(new(activity.Replacement))
 	s.history = h
 	versions.Handle(s.rpcServer, versions.MethodList, h.list)
@@ -62,7 +76,7 @@ func (s *Server) registerVersionMethods() {
 
 // storedVersions returns the archived versions of the model that are on this server's disk, and the model's lineage: the
 // record of when it was replaced, for example by a load or rollback.
-func (s *Server) storedVersions() ([]versions.Entry, versions.Lineage) {
+func (s *servedModel) storedVersions() ([]versions.Entry, versions.Lineage) {
 	v, id := s.opts.Versions, standaloneID
 	if v.Store != "" && s.cluster != nil {
 		id = v.Store.HistoryOf(v.Name)
@@ -75,7 +89,7 @@ func (s *Server) storedVersions() ([]versions.Entry, versions.Lineage) {
 
 // archivedVersionNumberAt returns the number of the latest archived version that is an ancestor of the model as it was
 // at the time t, or 0 if there is none.
-func (s *Server) archivedVersionNumberAt(t time.Time) uint64 {
+func (s *servedModel) archivedVersionNumberAt(t time.Time) uint64 {
 	entries, lineage := s.storedVersions()
 	e, _ := lineage.At(entries, t)
 	return e.Number
@@ -84,11 +98,11 @@ func (s *Server) archivedVersionNumberAt(t time.Time) uint64 {
 // start reads the retention policy, and archives and deletes versions accordingly until stop is called. The state
 // directory must be locked.
 func (h *versionHistory) start(ctx context.Context) (stop func(), err error) {
-	o := h.n.opts.Versions
-	if h.n.durable != nil {
+	o := h.opts.Versions
+	if h.model.durable != nil {
 		h.removeStateFiles(uploadPrefix+"*", "*"+stagedFile+"*", convertingDir)
 	}
-	if o.Store == "" || h.n.durable == nil {
+	if o.Store == "" || h.model.durable == nil {
 		return func() {}, nil
 	}
 	if h.settings, err = o.Store.Configure(o.Every, o.For); err != nil {
@@ -97,19 +111,19 @@ func (h *versionHistory) start(ctx context.Context) (stop func(), err error) {
 	o.Store.Sweep()
 	if !h.settings.Keeps() {
 		if n := len(o.Store.List(standaloneID)); n > 0 {
-			h.n.log.Warn(fmt.Sprintf("the server keeps no versions anymore, and deletes the %d that it has", n))
+			h.log.Warn(fmt.Sprintf("the server keeps no versions anymore, and deletes the %d that it has", n))
 		}
 		return func() {}, o.Store.Erase(standaloneID)
 	}
 	h.lastReplacement.Store(new(o.Store.Lineage(standaloneID).Latest()))
-	h.n.log.Info(fmt.Sprintf("the server keeps %s, in %s", h.settings.Policy, o.Store))
-	if h.n.opts.ModelPath != "" && h.n.durable.Fresh() {
+	h.log.Info(fmt.Sprintf("the server keeps %s, in %s", h.settings.Policy, o.Store))
+	if h.opts.ModelPath != "" && h.model.durable.Fresh() {
 		h.archiveInitialModel(ctx)
 	}
 	return wait.Go(context.WithoutCancel(ctx), func(ctx context.Context) {
 		var guard sync.WaitGroup
 		defer guard.Wait()
-		guard.Go(func() { o.Store.Guard(ctx, h.n.log) })
+		guard.Go(func() { o.Store.Guard(ctx, h.log) })
 		h.runSchedule(ctx)
 	}), nil
 }
@@ -118,18 +132,18 @@ func (h *versionHistory) start(ctx context.Context) (stop func(), err error) {
 // it. The archived version is a link to the server's checkpoint rather than to the model file, because the user may
 // overwrite the model file.
 func (h *versionHistory) archiveInitialModel(ctx context.Context) {
-	path, err := h.n.durable.Snapshot(ctx)
+	path, err := h.model.durable.Snapshot(ctx)
 	if err != nil {
-		h.n.log.Warn(notImportedPrefix + err.Error())
+		h.log.Warn(notImportedPrefix + err.Error())
 		return
 	}
 
-	f := versions.ModelFile{Path: path, Config: h.n.modelConfig()}
-	h.n.model.RLock()
-	if e := h.n.capabilities.Counter; e != nil {
+	f := versions.ModelFile{Path: path, Config: h.model.modelConfig()}
+	h.model.RLock()
+	if e := h.model.capabilities.Counter; e != nil {
 		f.Examples = e.Examples()
 	}
-	h.n.model.RUnlock()
+	h.model.RUnlock()
 
 	if v := h.archiveModelFile(ctx, f); v.Number != 0 {
 		h.recordReplacementInLineage(versions.Rollback, v)
@@ -143,7 +157,7 @@ const notImportedPrefix = "the model file is not kept as a version: "
 func (h *versionHistory) archiveModelFile(ctx context.Context, f versions.ModelFile) activity.Version {
 	v, err := h.archiver.Import(ctx, h, f)
 	if err != nil {
-		h.n.log.Warn(notImportedPrefix + err.Error())
+		h.log.Warn(notImportedPrefix + err.Error())
 	}
 	return v
 }
@@ -164,7 +178,7 @@ func (h *versionHistory) runSchedule(ctx context.Context) {
 			logged = ""
 		} else if ctx.Err() == nil && !errors.Is(err, versions.ErrInterrupted) && err.Error() != logged {
 			logged = err.Error()
-			h.n.log.Warn("no version was kept: " + logged)
+			h.log.Warn("no version was kept: " + logged)
 		}
 	}
 }
@@ -182,7 +196,7 @@ func (h *versionHistory) withArchiverLock(ctx context.Context, cause string, do 
 		return err
 	}
 	if _, failed := h.archiver.Store.Arrange(standaloneID, h.settings.Policy, nil); failed != nil {
-		h.n.log.Warn("old versions remain: " + failed.Error())
+		h.log.Warn("old versions remain: " + failed.Error())
 	}
 	return err
 }
@@ -193,14 +207,14 @@ func (h *versionHistory) keepsVersions() bool { return h != nil && h.settings.Ke
 
 // checkVersionsAvailable returns an error unless the server serves and keeps versions.
 func (h *versionHistory) checkVersionsAvailable() error {
-	if err := h.n.checkReady(); err != nil || h.keepsVersions() {
+	if err := h.admission.checkReady(); err != nil || h.keepsVersions() {
 		return err
 	}
 	return errors.New("this server keeps no versions: start it with --keep_for 7d")
 }
 
 func (h *versionHistory) list(context.Context, versions.Request) (versions.Listing, error) {
-	if err := h.n.checkReady(); err != nil {
+	if err := h.admission.checkReady(); err != nil {
 		return versions.Listing{}, err
 	}
 	if !h.keepsVersions() {
@@ -239,7 +253,7 @@ func (h *versionHistory) recordReplacementInLineage(cause string, from activity.
 	h.lastReplacement.Store(&r)
 	wait.Wake(h.modelReplaced)
 	if err := errors.Join(store.Record(h.settings), store.SetLineage(standaloneID, store.Lineage(standaloneID).With(r))); err != nil {
-		h.n.log.Warn("a later rollback by time may select a version from before this " + cause + ": " + err.Error())
+		h.log.Warn("a later rollback by time may select a version from before this " + cause + ": " + err.Error())
 	}
 }
 
@@ -252,7 +266,7 @@ func (h *versionHistory) archiveBeforeClear(clear rpc.Handler) rpc.Handler {
 		}
 		err = h.withArchiverLock(ctx, versions.Clear, func(keeping context.Context) (err error) {
 			if _, _, err := h.archiver.Keep(keeping, h, versions.Request{Cause: versions.Clear}); err != nil {
-				h.n.log.Warn("no version was kept before clear: " + err.Error())
+				h.log.Warn("no version was kept before clear: " + err.Error())
 			}
 			if result, err = clear(ctx, req, out); err == nil {
 				h.recordReplacementInLineage(versions.Clear, activity.Version{})
@@ -265,16 +279,16 @@ func (h *versionHistory) archiveBeforeClear(clear rpc.Handler) rpc.Handler {
 
 // Reports implements versions.Model.
 func (h *versionHistory) Reports(context.Context) ([]versions.Report, error) {
-	r, err := h.n.modelVersionMetadata()
-	r.Epoch, r.Fresh = h.settings.Epoch, r.Fresh && h.n.opts.ModelPath == ""
+	r, err := h.modelVersionMetadata()
+	r.Epoch, r.Fresh = h.settings.Epoch, r.Fresh && h.opts.ModelPath == ""
 	return []versions.Report{r}, err
 }
 
 // Save implements versions.Model. It links a checkpoint file to path instead of packing the model, so that clients'
 // calls hardly wait.
 func (h *versionHistory) Save(ctx context.Context, path string, room func(int64) error) (*uint64, error) {
-	r, failed := h.n.modelVersionMetadata()
-	from, err := h.n.durable.Snapshot(ctx)
+	r, failed := h.modelVersionMetadata()
+	from, err := h.model.durable.Snapshot(ctx)
 	if err = cmp.Or(failed, err); err != nil {
 		return nil, err
 	}

@@ -52,7 +52,7 @@ func TestHistoryIsReplayed(t *testing.T) {
 		if err := os.CopyFS(crashed, os.DirFS(state)); err != nil {
 			t.Fatal(err)
 		}
-		if !bytes.Equal(open(crashed).storedEngine.Pack(nil), r.storedEngine.Pack(nil)) {
+		if !bytes.Equal(open(crashed).model.storedEngine.Pack(nil), r.model.storedEngine.Pack(nil)) {
 			t.Error("the model differs after a crash")
 		}
 	})

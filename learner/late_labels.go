@@ -17,12 +17,12 @@ import (
 // methods.
 func (s *Server) setUpLateLabelService() {
 	server := latelabel.Server{
-		Name: s.opts.Name, Life: s.life, RPC: s.rpcServer, Log: s.log, Handler: s.wrapEngineHandler,
-		Commit: s.commitJournal, Hasty: s.opts.Sync != durable.Always,
+		Name: s.opts.Name, Life: s.life, RPC: s.rpcServer, Log: s.log, Handler: s.executor.wrapEngineHandler,
+		Commit: s.model.commitJournal, Hasty: s.opts.Sync != durable.Always,
 	}
 	if c := s.cluster; c != nil {
 		server.Cluster = &latelabel.Cluster{
-			Member: c.member, Wanted: c.Versions.Name != "", Timeout: c.CallTimeout(), Ready: s.checkReady,
+			Member: c.member, Wanted: c.Versions.Name != "", Timeout: c.CallTimeout(), Ready: s.admission.checkReady,
 			ClockOffset: c.peerClockReader().Offset,
 			Call: func(ctx context.Context, addr, method string, params []byte) ([]byte, error) {
 				return c.pool.Call(ctx, addr, 0, method, params)
@@ -30,7 +30,7 @@ func (s *Server) setUpLateLabelService() {
 		}
 		server.Cluster.Mirroring = &mirroring.Server{
 			Member: c.member, Life: s.life, Holders: c.holders, Log: s.log,
-			Epoch: func() uint64 { return s.replica.Current().Epoch },
+			Epoch: func() uint64 { return s.model.replica.Current().Epoch },
 			Call: func(ctx context.Context, addr string, argument []byte) error {
 				_, err := c.callOn(ctx, mirrorConnection, addr, mirroring.Method, [][]byte{argument})
 				return err
@@ -41,15 +41,15 @@ func (s *Server) setUpLateLabelService() {
 
 	if label, ok := s.service.Method("label"); ok {
 		expired := rpc.Handler(s.lateLabels.HandleExpired)
-		s.rpcServer.HandleUnbounded(latelabel.MethodLearnExpired, s.withAdmission(label, &expired))
+		s.rpcServer.HandleUnbounded(latelabel.MethodLearnExpired, s.admission.withAdmission(label, &expired))
 
 		discard := rpc.Handler(s.lateLabels.HandleDiscard)
-		s.rpcServer.HandleUnbounded(attemptid.Discard.Name, s.withAdmission(&attemptid.Discard, &discard))
+		s.rpcServer.HandleUnbounded(attemptid.Discard.Name, s.admission.withAdmission(&attemptid.Discard, &discard))
 	}
 	if s.cluster != nil {
 		// A stopping server passes its waiting predictions on with this method. Count each call as an update, so that
 		// this server, if it is stopping too, either refuses the predictions or passes them on in turn.
-		s.rpcServer.HandleUnbounded(latelabel.MethodInherit, s.callTracker.countAsUpdate(s.lateLabels.HandleInherit))
+		s.rpcServer.HandleUnbounded(latelabel.MethodInherit, s.admission.callTracker.countAsUpdate(s.lateLabels.HandleInherit))
 		s.rpcServer.HandleUnbounded(mirroring.Method, s.lateLabels.HandleMirror)
 		s.rpcServer.HandleUnbounded(wire.MethodHandOver, s.lateLabels.HandleHandOver)
 	}

@@ -38,15 +38,15 @@ func (s *Server) layers(mode startMode) []layer {
 	if mode == startedInProcess {
 		beforeCalls = s.lateLabels.LearnBeforeCalls
 	}
-	noAnswer := emptyPredictionExplainer{model: &s.model, counter: s.capabilities.Counter, hasColumns: s.skew != nil}
+	noAnswer := emptyPredictionExplainer{model: &s.model.RWMutex, counter: s.model.capabilities.Counter, hasColumns: s.skew != nil}
 
 	return []layer{
 		// This layer is innermost, because it must only see the row updates that this server executes itself.
-		onlyIf(s.mustFetchRowsFromPeers(), s.secondCopies.noteUpdateOrigin),
+		onlyIf(s.repair.mustFetchRowsFromPeers(), s.repair.secondCopies.noteUpdateOrigin),
 
 		// Correcting timestamps writes a journal record of its own, so it must be finished before the client's call
 		// begins to write its records.
-		onlyIf(s.timestampCorrector() != nil, s.correctTimestampsBeforeCopy),
+		onlyIf(s.repair.timestampCorrector() != nil, s.repair.correctTimestampsBeforeCopy),
 
 		// The routing layer decides whether this server alone or the whole cluster executes a call. The layers listed
 		// after it wrap it, so they apply in both cases.
@@ -67,15 +67,15 @@ func (s *Server) layers(mode startMode) []layer {
 		beforeCalls,
 
 		// This layer is outermost, so that the measured load includes the work of all others.
-		onlyIf(s.hasLearningServer(), s.measureLoad),
+		onlyIf(s.model.hasLearningServer(), s.meter.measureLoad),
 	}
 }
 
 // buildMethodHandlers builds the handlers for the methods that registerMethods has registered. The server must have its
 // engine and its journal.
 func (s *Server) buildMethodHandlers(mode startMode) error {
-	s.lateLabels.Attach(s.capabilities)
-	s.consumers = s.newConsumerService()
+	s.lateLabels.Attach(s.model.capabilities)
+	s.executor.consumers = s.newConsumerService()
 	s.skew = s.newSkewWatcher()
 
 	cores, err := s.coreHandlers()
@@ -96,7 +96,7 @@ func (s *Server) buildMethodHandlers(mode startMode) error {
 // coreHandlers returns the innermost handler of each method. The engine must have a handler for each method of the service, and
 // no others.
 func (s *Server) coreHandlers() (map[*service.Method]rpc.Handler, error) {
-	ofEngine := s.engine.Handlers()
+	ofEngine := s.model.engine.Handlers()
 	if err := checkHandlers(s.service, ofEngine); err != nil {
 		return nil, err
 	}
@@ -104,15 +104,15 @@ func (s *Server) coreHandlers() (map[*service.Method]rpc.Handler, error) {
 	cores := map[*service.Method]rpc.Handler{}
 	for i := range s.service.Methods {
 		m := &s.service.Methods[i]
-		cores[m] = s.journaledHandler(m, ofEngine[m.Name])
+		cores[m] = s.executor.journaledHandler(m, ofEngine[m.Name])
 	}
 	for name, h := range s.nonEngineHandlers() {
 		m, _ := s.service.Method(name) // every service has these methods
-		cores[m] = s.wrapEngineHandler(m, h)
+		cores[m] = s.executor.wrapEngineHandler(m, h)
 	}
 	if len(positions.Methods(s.service)) > 0 {
-		cores[&positions.Get] = s.wrapEngineHandler(&positions.Get, s.consumers.GetPositions)
-		cores[&positions.Set] = s.journaledHandler(&positions.Set, consumers.SetPositions)
+		cores[&positions.Get] = s.executor.wrapEngineHandler(&positions.Get, s.executor.consumers.GetPositions)
+		cores[&positions.Set] = s.executor.journaledHandler(&positions.Set, consumers.SetPositions)
 	}
 	return cores, nil
 }

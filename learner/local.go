@@ -19,13 +19,13 @@ import (
 func (s *Server) Open(configuration string) error {
 	s.started = s.opts.Now()
 	if path := s.opts.ModelPath; path != "" {
-		if err := s.startFromModelFile(path, configuration); err != nil {
+		if err := s.files.startFromModelFile(path, configuration); err != nil {
 			return fmt.Errorf("open model %s: %w", path, withErrorDetails(err))
 		}
-	} else if err := s.buildEngine(newmodel.Config(s.opts.Type, configuration, ""), "configuration", false); err != nil {
+	} else if err := s.model.buildEngine(newmodel.Config(s.opts.Type, configuration, ""), "configuration", false); err != nil {
 		return withErrorDetails(err)
 	}
-	s.journal = replica.Memory(s.replica)
+	s.model.journal = replica.Memory(s.model.replica)
 	if err := s.buildMethodHandlers(startedInProcess); err != nil {
 		return err
 	}

@@ -54,7 +54,7 @@ func (f *fleet) start(state string, change ...func(*Options)) *running {
 	f.Helper()
 	r := f.prepare(state, change...)
 	r.run(f.T)
-	poll.Until(f.T, "the server is ready", func() bool { return r.checkReady() == nil })
+	poll.Until(f.T, "the server is ready", func() bool { return r.admission.checkReady() == nil })
 	time.Sleep(time.Second) // for a commit that its start has asked for
 	return r
 }
@@ -404,8 +404,8 @@ func TestStartWithoutCoordination(t *testing.T) {
 		b.train(f.T, "offline", "x", 1)
 		time.Sleep(2 * time.Minute)
 		a = offline(a.opts.State)
-		if _, failure := a.call(f.T, "get_labels", ""); !strings.Contains(failure, "waiting for the coordination service") || b.checkReady() != nil {
-			f.Errorf("the server that has left: %q; the member: %v", failure, b.checkReady())
+		if _, failure := a.call(f.T, "get_labels", ""); !strings.Contains(failure, "waiting for the coordination service") || b.admission.checkReady() != nil {
+			f.Errorf("the server that has left: %q; the member: %v", failure, b.admission.checkReady())
 		}
 		if _, failure := b.call(f.T, "clear", ""); !strings.Contains(failure, "coordination service") {
 			f.Errorf("clear: %q", failure)

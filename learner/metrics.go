@@ -112,8 +112,8 @@ var qualityMetrics = map[string]*metrics.Metric{
 func (s *Server) metrics() metrics.Collector {
 	session := coord.Metrics(func() coord.Coordinator { return s.cluster.coordinator })
 	return func(set metrics.Set) {
-		set(updateCalls, float64(s.updates.Load()))
-		set(examplesLearned, float64(s.learnedExamples.Load()))
+		set(updateCalls, float64(s.executor.updates.Load()))
+		set(examplesLearned, float64(s.executor.learnedExamples.Load()))
 		if s.sizeLimiter.max > 0 {
 			set(modelMemory, float64(s.sizeLimiter.size.Load()))
 			set(modelMemoryLimit, float64(s.sizeLimiter.max))
@@ -124,13 +124,13 @@ func (s *Server) metrics() metrics.Collector {
 		if s.cluster != nil {
 			session(set)
 		}
-		if !s.hasEngineAndJournal() {
+		if !s.admission.hasEngineAndJournal() {
 			return
 		}
-		for m, value := range s.currentReport().metricValues() {
+		for m, value := range s.model.currentReport().metricValues() {
 			set(m, value)
 		}
-		s.journal.Metrics(set)
+		s.model.journal.Metrics(set)
 		s.skew.collectMetrics(set)
 		if s.cluster != nil {
 			collectMixMetrics(s.cluster.mixer.Stats(), set)

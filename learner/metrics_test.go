@@ -27,7 +27,7 @@ func (sized) Quality() []engine.Metric {
 
 // A model that is locked for long does not delay its metrics for long.
 func TestModelFigures(t *testing.T) {
-	s := &Server{engine: sized{}, capabilities: engine.CapabilitiesOf(sized{})}
+	s := &servedModel{engine: sized{}, capabilities: engine.CapabilitiesOf(sized{})}
 	check := func(when string, want map[*metrics.Metric]float64) {
 		t.Helper()
 		got := s.currentReport().metricValues()
@@ -42,17 +42,17 @@ func TestModelFigures(t *testing.T) {
 	}
 	want := map[*metrics.Metric]float64{modelLabels: 3, modelRows: 12, qualityMetrics["accuracy"]: 0.75}
 
-	s.model.Lock()
+	s.Lock()
 	check("locked at first", nil)
-	s.model.Unlock()
+	s.Unlock()
 	check("unlocked", want)
-	s.model.Lock()
+	s.Lock()
 	began := time.Now()
 	check("locked again", want)
 	if took := time.Since(began); took < modelLockTimeout {
 		t.Errorf("the figures of a locked model were read after %v", took)
 	}
-	s.model.Unlock()
+	s.Unlock()
 	check("unlocked again", want)
 }
 

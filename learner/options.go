@@ -2,12 +2,9 @@ package learner
 
 import (
 	"context"
-	"fmt"
 	"log/slog"
 	"net"
 	"os"
-	"path/filepath"
-	"slices"
 	"strconv"
 	"time"
 
@@ -15,20 +12,11 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/records/versions"
-	"github.com/jubatus/jubatus-go/internal/activity"
-	"github.com/jubatus/jubatus-go/internal/files"
 	"github.com/jubatus/jubatus-go/internal/statedir"
-	"github.com/jubatus/jubatus-go/internal/version"
 	"github.com/jubatus/jubatus-go/learner/cluster/mix"
 	"github.com/jubatus/jubatus-go/learner/disk/durable"
-	"github.com/jubatus/jubatus-go/learner/disk/packed"
-	"github.com/jubatus/jubatus-go/learner/disk/saves"
-	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/replica/lifecycle"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/access"
-	"github.com/jubatus/jubatus-go/rpc/limits/footprint"
-	"github.com/jubatus/jubatus-go/rpc/service"
 	"github.com/jubatus/jubatus-go/rpc/web"
 	"github.com/jubatus/jubatus-go/rpc/web/overview"
 )
@@ -161,56 +149,3 @@ type Options struct {
 
 // serverID returns the server's identity.
 func (o *Options) serverID() string { return o.Addr + "_" + strconv.Itoa(o.Port) }
-
-// New returns a server, to be started with Run or Open.
-func New(opts Options, factory engine.Factory) (*Server, error) {
-	svc, ok := service.Lookup(opts.Type)
-	if !ok {
-		return nil, fmt.Errorf("there is no service %q", opts.Type)
-	}
-	if opts.Log == nil {
-		opts.Log = slog.New(slog.DiscardHandler)
-	}
-	if opts.Now == nil {
-		opts.Now = time.Now
-	}
-	if opts.Sync == "" {
-		opts.Sync = durable.Always
-	}
-	if opts.FileMode == 0 {
-		opts.FileMode = files.Private
-	}
-	opts.Log = opts.Overview.Logger(opts.Log)
-	opts.Program = filepath.Base(opts.Program)
-	s := &Server{opts: opts, service: svc, factory: factory, log: opts.Log, life: lifecycle.New(), tally: newChangeCounters()}
-	s.files = modelFiles{opts: &s.opts, Saver: saves.Saver{
-		Copies: &packed.Copies{Model: &s.model, Pack: func(b []byte) []byte { return s.storedEngine.Pack(b) }},
-		Prefix: filepath.Join(opts.DataDir, opts.serverID()+"_"+opts.Type+"_"), Max: opts.MaxModels, Mode: opts.FileMode,
-	}}
-	s.names = misroutedCallDetector{cluster: activity.Cluster{Type: opts.Type, Name: opts.Name}, port: opts.Port}
-	s.previous = previousModels{opts: &s.opts, writeEmptyModel: s.writeEmptyModelFile, replay: s.replayToCheckpoint}
-	// Limit the scratch memory, in which calls decode and convert their data, to twice the memory budget for requests.
-	// That is a quarter of all memory.
-	s.scratchLimit = footprint.NewLimit(2 * opts.Limits.Memory.Stats().Limit)
-	s.sizeLimiter = sizeLimiter{max: opts.MaxModel, temporaryBytes: s.temporaryBytes, isLoading: s.isLoadingModel, mixState: s.currentMixSummary, updateSignal: make(chan struct{}, 1)}
-	s.secondCopies.partialCopyWritten = make(chan struct{}, 1)
-	if opts.Connect != nil {
-		s.cluster = newCluster(&s.opts, svc)
-		s.unshared = s.newLocalOnlyDataPersister()
-	}
-	s.rpcServer = s.newRPCServer()
-	s.registerMethods()
-	s.registerVersionMethods()
-	site := web.Options{
-		Settings: opts.HTTP, Service: svc, Engines: Rules, Name: opts.Name,
-		Program: opts.Program, Version: version.Program, Addr: opts.Addr, Log: opts.Log,
-		Collectors: append(slices.Clone(opts.Collectors), s.metrics()), Processes: s.listClusterProcesses,
-	}
-	if s.cluster != nil || opts.State != "" {
-		site.Ready = s.checkReady
-	}
-	s.overview = s.newActivityOverview()
-	site.Overview = s.overview
-	web.Attach(s.rpcServer, site)
-	return s, nil
-}

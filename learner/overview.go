@@ -15,7 +15,7 @@ import (
 // newActivityOverview returns the component that serves the activity of the server and its cluster to "jubatus top" and
 // the web page.
 func (s *Server) newActivityOverview() *overview.Reporter {
-	epoch := epochReader{node: s}
+	epoch := epochReader{server: s}
 	o := overview.Options{
 		Settings: s.opts.Overview,
 		Kind:     activity.Server,
@@ -23,24 +23,24 @@ func (s *Server) newActivityOverview() *overview.Reporter {
 		Cluster:  activity.Cluster{Type: s.opts.Type, Name: s.opts.Name},
 		Counted:  s.service.Public,
 		Metrics:  func(_ context.Context, f *activity.Metrics) { f.Active, f.Epoch = true, epoch.read() },
-		Unshared: s.learnedExamples.Load,
+		Unshared: s.executor.learnedExamples.Load,
 	}
 	o.Versions = func(context.Context, activity.Cluster) ([]activity.Version, []activity.Replacement) {
-		entries, lineage := s.storedVersions()
+		entries, lineage := s.model.storedVersions()
 		return lineage.Public(entries), lineage
 	}
 	if s.cluster != nil {
 		own := o.Cluster
 		o.Clusters = func(context.Context) ([]activity.Cluster, error) {
-			return []activity.Cluster{{Type: own.Type, Name: s.names.userFacingName()}}, nil
+			return []activity.Cluster{{Type: own.Type, Name: s.admission.names.userFacingName()}}, nil
 		}
 		o.Members = func(ctx context.Context, _ activity.Cluster) ([]activity.Process, error) {
 			return s.cluster.members(ctx, own)
 		}
 		o.Metrics = func(_ context.Context, f *activity.Metrics) {
-			f.Active, f.Delay = s.checkReady() == nil, s.mixStats().Delay.Round(time.Millisecond).Seconds()
+			f.Active, f.Delay = s.admission.checkReady() == nil, s.mixStats().Delay.Round(time.Millisecond).Seconds()
 			f.Epoch = epoch.read()
-			if s.hasEngineAndJournal() && s.hasLearningServer() {
+			if s.admission.hasEngineAndJournal() && s.model.hasLearningServer() {
 				f.LearnsIn = own.Name
 			}
 		}
@@ -53,14 +53,14 @@ func (s *Server) newActivityOverview() *overview.Reporter {
 
 // epochReader reads the epoch of a server's model without waiting, because a report must not be delayed by a long call.
 type epochReader struct {
-	node *Server
-	last atomic.Pointer[uint64]
+	server *Server
+	last   atomic.Pointer[uint64]
 }
 
 // read returns the present epoch or, while the model is locked, the one that it has read last. That may be nil.
 func (r *epochReader) read() *uint64 {
-	if s := r.node; s.hasEngineAndJournal() && s.model.TryRLock() {
-		r.last.Store(new(s.replica.Version().Epoch))
+	if s := r.server; s.admission.hasEngineAndJournal() && s.model.TryRLock() {
+		r.last.Store(new(s.model.replica.Version().Epoch))
 		s.model.RUnlock()
 	}
 	return r.last.Load()
@@ -84,7 +84,7 @@ func (c *cluster) lostServers() []activity.Loss {
 
 // mixStats returns what the mixer has done, if it exists yet.
 func (s *Server) mixStats() mix.Stats {
-	if !s.hasEngineAndJournal() {
+	if !s.admission.hasEngineAndJournal() {
 		return mix.Stats{}
 	}
 	return s.cluster.mixer.Stats()

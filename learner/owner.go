@@ -29,13 +29,13 @@ func (s *Server) newHandover() *handover.Handover {
 	}
 	var doubles func() bool
 	if s.service.Doubles() {
-		doubles = func() bool { return s.capabilities.Collector != nil }
-		s.tally.ringCopies = c.Copies
+		doubles = func() bool { return s.model.capabilities.Collector != nil }
+		s.executor.tally.ringCopies = c.Copies
 	}
 	return handover.New(handover.Server{
 		Member: c.member, Life: s.life, Copies: copies, Doubles: doubles,
-		Releases: s.service.Type == "graph" || s.service.Doubles(), Conditional: s.methodNeedsOwnerWithAllData,
-		Compare: s.fetchMissingDataFromPeers, Empty: s.isEngineKnownEmpty, Epoch: func() uint64 { return s.replica.Current().Epoch },
+		Releases: s.service.Type == "graph" || s.service.Doubles(), Conditional: s.model.methodNeedsOwnerWithAllData,
+		Compare: s.repair.fetchMissingDataFromPeers, Empty: s.model.isEngineKnownEmpty, Epoch: func() uint64 { return s.model.replica.Current().Epoch },
 		Call: c.call, Probe: c.callOnProbeConnection, Ready: func() { c.membership.Status.Report(membership.Collected) }, Log: s.log,
 	})
 }
@@ -46,33 +46,8 @@ func (s *Server) newHandover() *handover.Handover {
 // That is only so for remove_node in a graph whose configuration selects edition 1 of the algorithm (see
 // docs/editions.md). That edition looks for the vertex's edges in this server's data alone. Later editions ask all
 // servers for edges, so any substitute for the owner can record the removal.
-func (s *Server) methodNeedsOwnerWithAllData(method string) bool {
+func (s *servedModel) methodNeedsOwnerWithAllData(method string) bool {
 	return method == "remove_node" && !s.capabilities.ReadsAllServers
-}
-
-// fetchMissingDataFromPeers fetches the data that this server lacks from the other servers, and returns once they are on
-// disk.
-func (s *Server) fetchMissingDataFromPeers(ctx context.Context) error {
-	// An engine that cannot compare its data with those of other servers gets all its data through MIX, so there is
-	// nothing to fetch.
-	if s.replica.Rejoin.Compare != nil {
-		if err := s.tryCompareWithOwners(ctx); err != nil {
-			return err
-		}
-	}
-	if collector := s.capabilities.Collector; collector != nil {
-		if err := s.runHandlerAsInternalCall(ctx, collector.Collect); err != nil {
-			return err
-		}
-	}
-	return s.journal.Flush(ctx)
-}
-
-// isEngineKnownEmpty reports whether the engine is known to have no data.
-func (s *Server) isEngineKnownEmpty() bool {
-	s.model.RLock()
-	defer s.model.RUnlock()
-	return s.capabilities.Emptiness != nil && s.capabilities.Emptiness.Empty()
 }
 
 // handoverCallOf returns the parts of req, a call of m, that the handover needs to decide whether this server is the
@@ -97,13 +72,14 @@ func handoverCallOf(m *service.Method, req *rpc.Request) handover.Call {
 }
 
 // requireOwnership returns a handler that passes a call of m to h only if the manifest lets this server execute it.
-func (s *Server) requireOwnership(m *service.Method, h rpc.Handler) rpc.Handler {
-	if s.cluster == nil || s.cluster.handover == nil || m.Routing == service.Broadcast {
+// c may be nil.
+func (c *cluster) requireOwnership(m *service.Method, h rpc.Handler) rpc.Handler {
+	if c == nil || c.handover == nil || m.Routing == service.Broadcast {
 		return h
 	}
 	return func(ctx context.Context, req *rpc.Request, out []byte) (result []byte, err error) {
-		c := handoverCallOf(m, req)
-		err = s.cluster.handover.Execute(ctx, &c, func() (err error) {
+		call := handoverCallOf(m, req)
+		err = c.handover.Execute(ctx, &call, func() (err error) {
 			result, err = h(ctx, req, out)
 			return err
 		})
@@ -121,26 +97,25 @@ func convertHandoverRefusal(err error) error {
 }
 
 // registerManifestMethods registers the methods with which proxies and servers follow the manifest.
-func (s *Server) registerManifestMethods() {
-	c := s.cluster
-	s.rpcServer.HandleUnbounded(manifest.GetMethod, func(_ context.Context, _ *rpc.Request, out []byte) ([]byte, error) {
+func (c *cluster) registerManifestMethods(server *rpc.Server) {
+	server.HandleUnbounded(manifest.GetMethod, func(_ context.Context, _ *rpc.Request, out []byte) ([]byte, error) {
 		return mpack.AppendRaw(out, c.member.Placement().Text()), nil
 	})
 	if c.handover == nil {
 		return
 	}
-	s.rpcServer.HandleUnbounded(manifest.MissedMethod, func(_ context.Context, _ *rpc.Request, out []byte) ([]byte, error) {
+	server.HandleUnbounded(manifest.MissedMethod, func(_ context.Context, _ *rpc.Request, out []byte) ([]byte, error) {
 		c.handover.Missed()
 		return mpack.AppendBool(out, true), nil
 	})
-	s.rpcServer.HandleUnbounded(handover.BypassedMethod, func(_ context.Context, req *rpc.Request, out []byte) ([]byte, error) {
+	server.HandleUnbounded(handover.BypassedMethod, func(_ context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 		r := mpack.NewReader(req.Params)
 		d := mpack.Decode(&r)
 		var name, id string
 		d.Tuple(&name, &id)
 		return mpack.AppendUint(out, c.handover.Bypassed(id)), d.Err()
 	})
-	s.rpcServer.HandleUnbounded(handover.BarrierMethod, func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
+	server.HandleUnbounded(handover.BarrierMethod, func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 		r := mpack.NewReader(req.Params)
 		d := mpack.Decode(&r)
 		d.ArrayOf(2)

@@ -10,7 +10,7 @@ import (
 // newConsumerService returns the service that tracks the model's read positions in message topics. The server must have
 // its engine and its journal.
 func (s *Server) newConsumerService() *consumers.Service {
-	server := consumers.Server{ID: s.opts.serverID(), Incarnation: s.tally.incarnation, Model: s.replica, Stored: s.storedEngine, Journal: s.durable}
+	server := consumers.Server{ID: s.opts.serverID(), Incarnation: s.executor.tally.incarnation, Model: s.model.replica, Stored: s.model.storedEngine, Journal: s.model.durable}
 	if c := s.cluster; c != nil {
 		server.Cluster = &consumers.Cluster{
 			Member: c.member, Linear: c.Mixer == mix.LinearMixer, Wanted: c.Versions.Name, Certs: c.Access.Certs,
@@ -23,6 +23,6 @@ func (s *Server) newConsumerService() *consumers.Service {
 // clearModelKeepPredictions implements member.Server.Preserve. It calls the function empty to clear a model that
 // is being replaced. It keeps the predictions that wait for labels, but forgets the read positions in message topics.
 func (s *Server) clearModelKeepPredictions(empty func() error) error {
-	s.consumers.Forget()
+	s.executor.consumers.Forget()
 	return s.lateLabels.Preserve(empty)
 }

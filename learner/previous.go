@@ -19,7 +19,6 @@ import (
 	"github.com/jubatus/jubatus-go/learner/disk/durable"
 	records "github.com/jubatus/jubatus-go/learner/disk/journal"
 	"github.com/jubatus/jubatus-go/learner/disk/modelfile"
-	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/replica"
 )
 
@@ -37,13 +36,8 @@ type setAsideModel struct {
 // previousModels remembers the model that the server had before the last replacement, and converts such replaced models
 // to model files.
 type previousModels struct {
-	opts *Options
-
-	// writeEmptyModel writes the file of an empty model, and returns path.
-	writeEmptyModel func(path string) (string, error)
-
-	// replay turns the journal in dir into a checkpoint. It is used if Options.Checkpoint is nil.
-	replay func(ctx context.Context, dir string) error
+	opts  *Options
+	model *servedModel
 
 	// last is the most recently replaced model. It is nil until the first replacement, and always nil in a standalone
 	// server.
@@ -106,7 +100,7 @@ func (m *previousModels) withTempModelFile(ctx context.Context, p *setAsideModel
 // model.
 func (m *previousModels) convertToModelFile(ctx context.Context, aside, dir string) (string, error) {
 	if aside == "" {
-		return m.writeEmptyModel(filepath.Join(dir, "empty.jubatus"))
+		return m.model.writeEmptyModelFile(filepath.Join(dir, "empty.jubatus"))
 	}
 
 	list, err := checkpoint.List(aside)
@@ -120,7 +114,7 @@ func (m *previousModels) convertToModelFile(ctx context.Context, aside, dir stri
 	if child := m.opts.Checkpoint; child != nil {
 		err = child(ctx, dir, m.opts.serverID())
 	} else {
-		err = m.replay(ctx, dir)
+		err = m.model.replayToCheckpoint(ctx, dir)
 	}
 	if err != nil {
 		return "", err
@@ -132,17 +126,8 @@ func (m *previousModels) convertToModelFile(ctx context.Context, aside, dir stri
 	return checkpoint.ModelPath(dir, list[0]), nil
 }
 
-// newDetachedEngine returns an empty engine that is not connected to the server, for conversions.
-func (s *Server) newDetachedEngine() (engine.Engine, error) {
-	env := engine.Env{ID: s.opts.serverID(), Now: s.opts.Now, Log: slog.New(slog.DiscardHandler)}
-	if s.cluster != nil {
-		env.Cluster, env.CompatibilityMode, env.Peers = true, s.opts.CompatibilityMode, engine.Alone{}
-	}
-	return s.factory(s.config, env)
-}
-
 // writeEmptyModelFile writes a model file with an empty model, and returns its path.
-func (s *Server) writeEmptyModelFile(path string) (string, error) {
+func (s *servedModel) writeEmptyModelFile(path string) (string, error) {
 	e, err := s.newDetachedEngine()
 	if err != nil {
 		return "", err
@@ -156,7 +141,7 @@ func (s *Server) writeEmptyModelFile(path string) (string, error) {
 
 // replayToCheckpoint applies the journal in dir to the checkpoint in dir. It does in this process what
 // Options.Checkpoint does in a child process.
-func (s *Server) replayToCheckpoint(ctx context.Context, dir string) error {
+func (s *servedModel) replayToCheckpoint(ctx context.Context, dir string) error {
 	e, err := s.newDetachedEngine()
 	if err != nil {
 		return err
@@ -170,7 +155,7 @@ func (s *Server) replayToCheckpoint(ctx context.Context, dir string) error {
 // rememberReplacedModel records that the present model was preserved in aside, and is replaced at the time ended. It
 // implements member.Server.Retired.
 func (s *Server) rememberReplacedModel(aside replica.Aside, ended time.Time) {
-	if r, err := s.modelVersionMetadata(); err == nil && s.durable != nil {
+	if r, err := s.modelVersionMetadata(); err == nil && s.model.durable != nil {
 		// Subtract a microsecond, so that looking up the model for the time r.Ended finds the old model, and not its
 		// successor.
 		r.Ended = ended.Add(-time.Microsecond)

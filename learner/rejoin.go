@@ -3,6 +3,7 @@ package learner
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord/records/changes"
@@ -12,33 +13,47 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/service"
 )
 
-// This file reconciles a rejoining server's rows or graph with the copies on other servers (anti-entropy). MIX does not
-// repair these data, because only their owners store them.
+// repairer reconciles a server's rows or graph with the copies on other servers (anti-entropy), and corrects their timestamps.
+// MIX does not repair these data, because only their owners store them.
+type repairer struct {
+	opts    *Options
+	log     *slog.Logger
+	model   *servedModel
+	cluster *cluster // nil if the server is standalone, and so has nothing to repair
+
+	// antiEntropyLock lets only one pass of anti-entropy run.
+	antiEntropyLock wait.Mutex
+
+	// stampCheckLock is held while timestamps in the future are looked for and corrected.
+	stampCheckLock wait.Mutex
+
+	secondCopies partialCopyDetector
+}
 
 // mustCompareDataOnRejoin reports whether the server must compare its data with other servers' before it answers.
-func (s *Server) mustCompareDataOnRejoin() bool {
-	return s.replica.Rejoin.Compare != nil && (s.durable != nil || s.mustFetchRowsFromPeers())
+func (r *repairer) mustCompareDataOnRejoin() bool {
+	return r.model.replica.Rejoin.Compare != nil && (r.model.durable != nil || r.mustFetchRowsFromPeers())
 }
 
 // mustFetchRowsFromPeers reports whether a new server must fetch its rows from the other servers by anti-entropy. That is
 // necessary on ZooKeeper, where there is no handover of keys, and the model that the server copies has only the rows of
 // one other server.
-func (s *Server) mustFetchRowsFromPeers() bool {
-	onZooKeeper := s.cluster != nil && s.opts.CompatibilityMode
-	return onZooKeeper && s.opts.Mixer == mix.LinearMixer && s.replica.Rejoin.Owner != nil
+func (r *repairer) mustFetchRowsFromPeers() bool {
+	onZooKeeper := r.cluster != nil && r.opts.CompatibilityMode
+	return onZooKeeper && r.opts.Mixer == mix.LinearMixer && r.model.replica.Rejoin.Owner != nil
 }
 
 // adoptClusterEpoch brings the model into the cluster's epoch. It must be called before the server first compares its
 // data with other servers, because servers only compare models of the same epoch.
-func (s *Server) adoptClusterEpoch(ctx context.Context) error {
-	if s.durable != nil {
-		return s.durable.ClearOutdated(ctx)
+func (r *repairer) adoptClusterEpoch(ctx context.Context) error {
+	if r.model.durable != nil {
+		return r.model.durable.ClearOutdated(ctx)
 	}
 
-	epoch := s.cluster.membership.ActiveEpoch(ctx)
-	s.model.Lock()
-	defer s.model.Unlock()
-	s.replica.Replace(nil, changes.ModelVersion{Epoch: epoch})
+	epoch := r.cluster.membership.ActiveEpoch(ctx)
+	r.model.Lock()
+	defer r.model.Unlock()
+	r.model.replica.Replace(nil, changes.ModelVersion{Epoch: epoch})
 	return nil
 }
 
@@ -49,14 +64,14 @@ const (
 
 // reconcileWithOwners reconciles this server's rows or graph with the other servers' copies, because it may have been away.
 // It only logs a failure: servers that cannot be reached compare their data when they rejoin.
-func (s *Server) reconcileWithOwners(ctx context.Context) error {
+func (r *repairer) reconcileWithOwners(ctx context.Context) error {
 	for attempt := 1; ; attempt++ {
-		err := s.tryCompareWithOwners(ctx)
+		err := r.tryCompareWithOwners(ctx)
 		if err == nil || ctx.Err() != nil {
 			return ctx.Err()
 		}
 		if attempt == rejoinAttempts {
-			s.log.Warn("this server may lack changes of others until they return: " + err.Error())
+			r.log.Warn("this server may lack changes of others until they return: " + err.Error())
 			return nil
 		}
 		if !wait.Sleep(ctx, rejoinPause) {
@@ -72,17 +87,17 @@ var recompareDelays = []time.Duration{2 * time.Second, 10 * time.Second, time.Mi
 // startAntiEntropy reconciles the server's data with other owners again after each of recompareDelays, and starts over
 // whenever the copies may have diverged. It ends when stop is called, or once the manifest has a ring, because the
 // handover then does this work.
-func (s *Server) startAntiEntropy(ctx context.Context) (stop func()) {
+func (r *repairer) startAntiEntropy(ctx context.Context) (stop func()) {
 	return wait.Go(ctx, func(ctx context.Context) {
-		sessions := s.cluster.coordinator.SessionChanges(ctx)
+		sessions := r.cluster.coordinator.SessionChanges(ctx)
 		for ctx.Err() == nil {
-			returned, session := time.Now(), s.cluster.coordinator.Session().ID
+			returned, session := time.Now(), r.cluster.coordinator.Session().ID
 			for _, pause := range recompareDelays {
-				if !wait.Sleep(ctx, time.Until(returned.Add(pause))) || s.cluster.handover.Placement() != nil || s.reconcileWithOwners(ctx) != nil {
+				if !wait.Sleep(ctx, time.Until(returned.Add(pause))) || r.cluster.handover.Placement() != nil || r.reconcileWithOwners(ctx) != nil {
 					return
 				}
 			}
-			s.awaitPossibleDataDivergence(ctx, session, sessions)
+			r.awaitPossibleDataDivergence(ctx, session, sessions)
 		}
 	})
 }
@@ -91,11 +106,11 @@ func (s *Server) startAntiEntropy(ctx context.Context) (stop func()) {
 // two causes. One is that the id of the server's coordination session differs from the parameter session: between two
 // sessions, the server was missing from the ring. The other is that another owner may have only a part of a row. The
 // channel named changed signals changes of the session.
-func (s *Server) awaitPossibleDataDivergence(ctx context.Context, session string, changed <-chan struct{}) {
-	for id := session; id == session || id == ""; id = s.cluster.coordinator.Session().ID {
+func (r *repairer) awaitPossibleDataDivergence(ctx context.Context, session string, changed <-chan struct{}) {
+	for id := session; id == session || id == ""; id = r.cluster.coordinator.Session().ID {
 		select {
 		case <-changed:
-		case <-s.secondCopies.partialCopyWritten:
+		case <-r.secondCopies.partialCopyWritten:
 			return
 		case <-ctx.Done():
 			return
@@ -105,32 +120,50 @@ func (s *Server) awaitPossibleDataDivergence(ctx context.Context, session string
 
 // tryCompareWithOwners makes one attempt to reconcile the server's data with the copies on other servers. While the
 // manifest's ring is being created, both the handover and startAntiEntropy may call it at the same time.
-func (s *Server) tryCompareWithOwners(ctx context.Context) error {
-	if err := s.antiEntropyLock.LockContext(ctx); err != nil {
+func (r *repairer) tryCompareWithOwners(ctx context.Context) error {
+	if err := r.antiEntropyLock.LockContext(ctx); err != nil {
 		return err
 	}
-	defer s.antiEntropyLock.Unlock()
-	s.correctFutureTimestamps(ctx)
-	return s.runHandlerAsInternalCall(ctx, s.replica.Rejoin.Compare.Rejoin)
+	defer r.antiEntropyLock.Unlock()
+	r.correctFutureTimestamps(ctx)
+	return r.runHandlerAsInternalCall(ctx, r.model.replica.Rejoin.Compare.Rejoin)
+}
+
+// fetchMissingDataFromPeers fetches the data that this server lacks from the other servers, and returns once they are on
+// disk.
+func (r *repairer) fetchMissingDataFromPeers(ctx context.Context) error {
+	// An engine that cannot compare its data with those of other servers gets all its data through MIX, so there is
+	// nothing to fetch.
+	if r.model.replica.Rejoin.Compare != nil {
+		if err := r.tryCompareWithOwners(ctx); err != nil {
+			return err
+		}
+	}
+	if collector := r.model.capabilities.Collector; collector != nil {
+		if err := r.runHandlerAsInternalCall(ctx, collector.Collect); err != nil {
+			return err
+		}
+	}
+	return r.model.journal.Flush(ctx)
 }
 
 // runHandlerAsInternalCall executes handler as a call that no client has made, and commits its changes to the journal.
-func (s *Server) runHandlerAsInternalCall(ctx context.Context, handler engine.Handler) error {
+func (r *repairer) runHandlerAsInternalCall(ctx context.Context, handler engine.Handler) error {
 	c := &engine.Call{Context: ctx}
-	c.Begin(&s.model, service.None)
-	if s.durable != nil {
-		if err := s.durable.Begin(noopPauser{}); err != nil {
+	c.Begin(&r.model.RWMutex, service.None)
+	if r.model.durable != nil {
+		if err := r.model.durable.Begin(noopPauser{}); err != nil {
 			return err
 		}
-		defer s.durable.End()
-		c.Record(s.durable, "", s.durable.NextCall())
+		defer r.model.durable.End()
+		c.Record(r.model.durable, "", r.model.durable.NextCall())
 	}
 	defer c.Recorded()
 	err := handler(c)
 	if c.Learned > 0 {
-		s.cluster.mixer.Updated(c.Learned)
+		r.cluster.mixer.Updated(c.Learned)
 	}
-	return errors.Join(err, s.journal.Commit())
+	return errors.Join(err, r.model.journal.Commit())
 }
 
 // noopPauser is the durable.Pauser for the calls of runHandlerAsInternalCall. Such a call does not occupy a thread of

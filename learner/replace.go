@@ -1,7 +1,6 @@
 package learner
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -14,7 +13,6 @@ import (
 	"github.com/jubatus/jubatus-go/coord/records/versions"
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/files"
-	"github.com/jubatus/jubatus-go/learner/cluster/member"
 	"github.com/jubatus/jubatus-go/learner/disk/modelfile"
 	"github.com/jubatus/jubatus-go/learner/disk/saves"
 	"github.com/jubatus/jubatus-go/learner/replica"
@@ -64,23 +62,22 @@ func (h *versionHistory) replace(ctx context.Context, r incomingModelFile) (undo
 // adds the replacement to the stored list of replacements (versions.Lineage) as soon as the new model answers calls,
 // even if the new model is not on disk yet.
 func (h *versionHistory) switchToModelFromFile(ctx context.Context, r *incomingModelFile, old *setAsideModel) error {
-	s := h.n
-	s.files.loadLock.Lock()
-	defer s.files.loadLock.Unlock()
-	s.log.Info("starting load from " + r.path)
+	h.files.loadLock.Lock()
+	defer h.files.loadLock.Unlock()
+	h.log.Info("starting load from " + r.path)
 	f, err := modelfile.ReadSaved(r.path)
 	if err != nil {
 		return err
 	}
-	commit, err := s.prepareModelFromFile(f, r.path)
+	commit, err := h.files.prepareModelFromFile(f, r.path)
 	if err != nil {
 		return err
 	}
 	change := replica.Switch{Size: len(f.User), Keep: replica.Previous}
-	if s.loadsModelUnaltered(f) {
-		change.File = filepath.Join(s.opts.State, stagedFile)
+	if h.model.loadsModelUnaltered(f) {
+		change.File = filepath.Join(h.opts.State, stagedFile)
 		defer os.Remove(change.File) //nolint:errcheck // the file has usually been renamed to a checkpoint
-		if err := s.writeStagedModel(change.File, f); err != nil {
+		if err := h.files.writeStagedModel(change.File, f); err != nil {
 			return err
 		}
 	}
@@ -98,32 +95,14 @@ func (h *versionHistory) switchToModelFromFile(ctx context.Context, r *incomingM
 	committed := false
 	change.Commit = func() {
 		commit()
-		s.replica.Replace(nil, s.replica.Version().Cleared())
+		h.model.replica.Replace(nil, h.model.replica.Version().Cleared())
 		committed = true
 	}
-	old.Aside, err = s.durable.Switch(ctx, change)
+	old.Aside, err = h.model.durable.Switch(ctx, change)
 	if committed {
 		h.recordReplacementInLineage(r.cause, r.sourceVersion)
 	}
 	return err
-}
-
-func (s *Server) writeStagedModel(path string, f *modelfile.File) error {
-	model, err := f.Model()
-	if err == nil {
-		err = member.CheckStaging(s.opts.State, len(f.User))
-	}
-	if err != nil {
-		return err
-	}
-
-	system := s.newFileMetadata("checkpoint")
-	system.Config = s.configForLoadedModel(f.System.Config)
-	if err := modelfile.Write(path, files.Private, system, model.Rest()); err != nil {
-		// If the disk is full, report that, because it is clearer than the error of the write.
-		return cmp.Or(saves.CheckSpace(s.opts.State, int64(len(f.User))), err)
-	}
-	return nil
 }
 
 // archiveReplacedModel archives old as a version. If that fails, the directory old.Dir, which holds the old model's
@@ -143,9 +122,9 @@ func (h *versionHistory) archiveReplacedModel(ctx context.Context, old replacedM
 		undo.Lacking += ". It is in " + old.Dir + ", of which jubatus journal --output makes a model file"
 	}
 	if text := "the replaced model is not a version, because " + undo.Lacking; h.keepsVersions() {
-		h.n.log.Warn(text)
+		h.log.Warn(text)
 	} else {
-		h.n.log.Info(text)
+		h.log.Info(text)
 	}
 	return undo
 }
@@ -162,7 +141,7 @@ func (r replacedModel) Reports(context.Context) ([]versions.Report, error) {
 }
 
 func (r replacedModel) Save(ctx context.Context, path string, room func(int64) error) (*uint64, error) {
-	return r.report.Examples, r.n.previous.withTempModelFile(ctx, &r.setAsideModel, func(from string) error { return linkOrCopyModelFile(from, path, room) })
+	return r.report.Examples, r.previous.withTempModelFile(ctx, &r.setAsideModel, func(from string) error { return linkOrCopyModelFile(from, path, room) })
 }
 
 func (r replacedModel) Base([]versions.Entry, uint64) uint64 { return r.base }
@@ -196,14 +175,14 @@ func (h *versionHistory) rollback(ctx context.Context, r versions.Request) (vers
 
 // checkAcceptsModelUploads returns an error unless the server serves, and can keep the model that a file would replace.
 func (h *versionHistory) checkAcceptsModelUploads() error {
-	if err := h.n.checkReady(); err != nil || h.n.durable != nil {
+	if err := h.admission.checkReady(); err != nil || h.model.durable != nil {
 		return err
 	}
 	return errors.New("this server has no state directory: start it with the file instead")
 }
 
 func (h *versionHistory) uploadPath(id string) string {
-	return filepath.Join(h.n.opts.State, uploadPrefix+id)
+	return filepath.Join(h.opts.State, uploadPrefix+id)
 }
 
 // appendUploadPart appends part to the model file that a command is uploading under id, and returns the id. An empty id
@@ -218,7 +197,7 @@ func (h *versionHistory) appendUploadPart(id string, part []byte) (string, error
 		h.removeStateFiles(uploadPrefix + "*")
 		id, flags = rand.Text(), flags|os.O_CREATE
 	}
-	if err := saves.CheckSpace(h.n.opts.State, int64(len(part))); err != nil {
+	if err := saves.CheckSpace(h.opts.State, int64(len(part))); err != nil {
 		h.removeStateFiles(uploadPrefix + "*")
 		return "", err
 	}
@@ -236,10 +215,10 @@ func (h *versionHistory) appendUploadPart(id string, part []byte) (string, error
 // removeStateFiles deletes the entries of the state directory that match any of patterns.
 func (h *versionHistory) removeStateFiles(patterns ...string) {
 	for _, pattern := range patterns {
-		names, _ := fs.Glob(os.DirFS(h.n.opts.State), pattern) // the patterns are valid
+		names, _ := fs.Glob(os.DirFS(h.opts.State), pattern) // the patterns are valid
 		for _, name := range names {
 			// A failure is ignored, because a leftover file only wastes space.
-			_ = os.RemoveAll(filepath.Join(h.n.opts.State, name))
+			_ = os.RemoveAll(filepath.Join(h.opts.State, name))
 		}
 	}
 }

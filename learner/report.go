@@ -21,8 +21,8 @@ const modelLockTimeout = 100 * time.Millisecond
 
 // currentReport returns the engine's current report. If the model's lock is not available within modelLockTimeout, it
 // returns the previous report instead.
-func (s *Server) currentReport() *engineReport {
-	for began := time.Now(); !s.model.TryRLock(); time.Sleep(time.Millisecond) {
+func (s *servedModel) currentReport() *engineReport {
+	for began := time.Now(); !s.TryRLock(); time.Sleep(time.Millisecond) {
 		if time.Since(began) > modelLockTimeout {
 			if last := s.lastReport.Load(); last != nil {
 				return last
@@ -30,7 +30,7 @@ func (s *Server) currentReport() *engineReport {
 			return &engineReport{}
 		}
 	}
-	defer s.model.RUnlock()
+	defer s.RUnlock()
 	r := &engineReport{status: make(map[string]string)}
 	set := func(key, value string) { r.status[key] = value }
 	s.engine.Status(set)

@@ -18,8 +18,8 @@ import (
 	"github.com/jubatus/jubatus-go/learner/replica/lifecycle"
 )
 
-// nodeRunner has the state of one execution of Run.
-type nodeRunner struct {
+// runner has the state of one execution of Run.
+type runner struct {
 	*Server
 	listener net.Listener
 
@@ -39,9 +39,9 @@ type nodeRunner struct {
 // from its cluster. It returns a *daemon.ExitError if the server could not be started, or if ctx was done before the server
 // had started.
 func (s *Server) Run(ctx context.Context) error {
-	s.logStartup()
+	s.opts.logStartup()
 	s.useStateDirFromAgent(s.opts.AgentState)
-	r := &nodeRunner{Server: s, notifyServing: func() {}, stopWatchdog: func() {}}
+	r := &runner{Server: s, notifyServing: func() {}, stopWatchdog: func() {}}
 	if s.opts.Serving != nil {
 		r.notifyServing = sync.OnceFunc(s.opts.Serving)
 	}
@@ -72,7 +72,7 @@ func (s *Server) Run(ctx context.Context) error {
 const restoreWait = 2 * time.Second
 
 // startStandalone starts a standalone server.
-func (r *nodeRunner) startStandalone(ctx context.Context) error {
+func (r *runner) startStandalone(ctx context.Context) error {
 	if err := r.buildComponents(ctx); err != nil {
 		return err
 	}
@@ -101,7 +101,7 @@ func (r *nodeRunner) startStandalone(ctx context.Context) error {
 
 // startInCluster starts a server of a cluster. Its port is open from the beginning, so that it can say
 // what it is waiting for.
-func (r *nodeRunner) startInCluster(ctx context.Context) error {
+func (r *runner) startInCluster(ctx context.Context) error {
 	c := r.cluster
 	c.createPresenceViewAndPool()
 	if err := r.listen(); err != nil {
@@ -116,7 +116,7 @@ func (r *nodeRunner) startInCluster(ctx context.Context) error {
 	if err := r.awaitPeers(ctx); err != nil {
 		return err
 	}
-	r.stopFuncs = append(r.stopFuncs, r.names.watchOtherModels(ctx, c.coordinator))
+	r.stopFuncs = append(r.stopFuncs, r.admission.names.watchOtherModels(ctx, c.coordinator))
 	if offline {
 		err = r.verifyOfflineStart(ctx)
 	} else if err = r.buildComponents(ctx); err == nil {
@@ -143,15 +143,15 @@ func (r *nodeRunner) startInCluster(ctx context.Context) error {
 	if c.handover != nil {
 		c.stopHandover = c.handover.Start()
 	}
-	if r.mustCompareDataOnRejoin() {
-		r.stopFuncs = append(r.stopFuncs, r.startAntiEntropy(ctx))
+	if r.repair.mustCompareDataOnRejoin() {
+		r.stopFuncs = append(r.stopFuncs, r.repair.startAntiEntropy(ctx))
 	}
 	return nil
 }
 
 // awaitPeers calls Options.AwaitPeers. Meanwhile the server refuses calls with the reason, even if it has begun to serve
 // its stored model without the coordination service.
-func (r *nodeRunner) awaitPeers(ctx context.Context) error {
+func (r *runner) awaitPeers(ctx context.Context) error {
 	if r.opts.AwaitPeers == nil {
 		return nil
 	}
@@ -169,25 +169,25 @@ func (r *nodeRunner) awaitPeers(ctx context.Context) error {
 }
 
 // syncEpochAndRegister brings the restored model into the cluster's epoch, and registers the server.
-func (r *nodeRunner) syncEpochAndRegister(ctx context.Context) error {
+func (r *runner) syncEpochAndRegister(ctx context.Context) error {
 	c := r.cluster
 	if err := c.membership.Protocol.Enter(ctx); err != nil {
 		return err
 	}
-	if r.mustCompareDataOnRejoin() {
-		if err := r.adoptClusterEpoch(ctx); err != nil {
+	if r.repair.mustCompareDataOnRejoin() {
+		if err := r.repair.adoptClusterEpoch(ctx); err != nil {
 			return err
 		}
 		r.life.Set(lifecycle.State{Phase: lifecycle.Comparing, Reason: "it is comparing its data with those of the others"})
-	} else if state := r.life.State(); !state.Cached || !r.cachedManifestAllowsServing() {
+	} else if state := r.life.State(); !state.Cached || !r.model.cachedManifestAllowsServing() {
 		r.life.Set(lifecycle.State{Phase: lifecycle.Joining, Reason: "it is registering with its cluster"})
 	} else {
 		r.life.Set(lifecycle.State{Phase: lifecycle.Serving})
 	}
 	// Start watching for timestamps in the future before registering, because after a crash, the server accepts updates
 	// while it waits to register.
-	if r.timestampCorrector() != nil {
-		r.stopFuncs = append(r.stopFuncs, r.watchFutureTimestamps(ctx))
+	if r.repair.timestampCorrector() != nil {
+		r.stopFuncs = append(r.stopFuncs, r.repair.watchFutureTimestamps(ctx))
 	}
 	if err := c.register(ctx); err != nil {
 		return err
@@ -198,8 +198,8 @@ func (r *nodeRunner) syncEpochAndRegister(ctx context.Context) error {
 		r.stopWatchdog = c.watchdog.Start(c.view)
 	}
 	r.unshared.Announce(ctx)
-	if r.mustCompareDataOnRejoin() {
-		if err := r.reconcileWithOwners(ctx); err != nil {
+	if r.repair.mustCompareDataOnRejoin() {
+		if err := r.repair.reconcileWithOwners(ctx); err != nil {
 			return err
 		}
 	}
@@ -207,7 +207,7 @@ func (r *nodeRunner) syncEpochAndRegister(ctx context.Context) error {
 }
 
 // listen opens the server's RPC port, unless Options.Listener already provides a listener.
-func (r *nodeRunner) listen() (err error) {
+func (r *runner) listen() (err error) {
 	if r.listener = r.opts.Listener; r.listener == nil {
 		r.listener, err = daemon.Listen(r.opts.Bind, r.opts.Port)
 	}
@@ -223,7 +223,7 @@ func (r *nodeRunner) listen() (err error) {
 }
 
 // serve accepts connections.
-func (r *nodeRunner) serve() {
+func (r *runner) serve() {
 	r.serveErr = make(chan error, 1)
 	go func() {
 		r.serveErr <- r.rpcServer.Serve(r.listener)
@@ -232,7 +232,7 @@ func (r *nodeRunner) serve() {
 }
 
 // startBackground starts the server's background tasks. The port must be open, and the server prepared.
-func (r *nodeRunner) startBackground() {
+func (r *runner) startBackground() {
 	r.life.Set(lifecycle.State{Phase: lifecycle.Restoring, Reason: "it is starting"})
 	r.log.Info(fmt.Sprintf("start listening at port %d", r.opts.Port))
 	r.overview.Start()
@@ -240,7 +240,7 @@ func (r *nodeRunner) startBackground() {
 }
 
 // awaitStop waits until the server must stop.
-func (r *nodeRunner) awaitStop(ctx context.Context) error {
+func (r *runner) awaitStop(ctx context.Context) error {
 	var shutdownRequested <-chan struct{}
 	if r.cluster != nil {
 		shutdownRequested = r.cluster.shutdownRequested
@@ -257,7 +257,7 @@ func (r *nodeRunner) awaitStop(ctx context.Context) error {
 }
 
 // stop shuts down all parts of the server that have been started. It returns an error if the model could not be saved.
-func (r *nodeRunner) stop(ctx context.Context) error {
+func (r *runner) stop(ctx context.Context) error {
 	for _, stop := range r.stopFuncs {
 		stop()
 	}
@@ -269,7 +269,7 @@ func (r *nodeRunner) stop(ctx context.Context) error {
 	if r.serveErr == nil {
 		return nil
 	}
-	prepared := r.hasEngineAndJournal()
+	prepared := r.admission.hasEngineAndJournal()
 	if prepared {
 		r.log.Info("stopping RPC server")
 	}
@@ -294,10 +294,10 @@ func (s *Server) shutdownCluster(leave bool) {
 		s.life.End(lifecycle.Draining)
 		if s.cluster.mixer != nil {
 			size := s.sizeLimiter.size.Load()
-			if store := s.capabilities.Waiting; store != nil && store.Size() > 0 {
+			if store := s.model.capabilities.Waiting; store != nil && store.Size() > 0 {
 				size += store.Size()
-				if s.hasLearningServer() {
-					s.callTracker.extraQuietWait = labelGrace
+				if s.model.hasLearningServer() {
+					s.admission.callTracker.extraQuietWait = labelGrace
 				}
 			}
 			handOverPredictions := s.lateLabels.Bequeath
@@ -305,7 +305,7 @@ func (s *Server) shutdownCluster(leave bool) {
 			if !joined {
 				handOverPredictions = func(context.Context) error { return nil }
 			}
-			s.cluster.stopMixing(leave, size, s.callTracker.extraQuietWait, handOverPredictions)
+			s.cluster.stopMixing(leave, size, s.admission.callTracker.extraQuietWait, handOverPredictions)
 		}
 		if joined {
 			s.unshared.Report()
@@ -322,7 +322,7 @@ const offlineWait = 4 * time.Second
 // awaitCoordinator waits for the coordination service. If that takes longer than offlineWait and the state directory
 // belongs to a member of a cluster, it starts the server from the stored model in the meantime (see
 // startWithoutCoordinator). The result offline reports whether the server was started in this way.
-func (r *nodeRunner) awaitCoordinator(ctx context.Context) (offline bool, err error) {
+func (r *runner) awaitCoordinator(ctx context.Context) (offline bool, err error) {
 	c := r.cluster
 	text, member := c.member.Offline()
 	ctx, cancel := context.WithCancel(ctx)
@@ -349,20 +349,20 @@ func (r *nodeRunner) awaitCoordinator(ctx context.Context) (offline bool, err er
 // startWithoutCoordinator starts the server without the coordination service. It restores the model with text, the cached
 // configuration, and serves it if the cached manifest allows that. It does nothing if the server's own configuration file
 // differs from text.
-func (r *nodeRunner) startWithoutCoordinator(ctx context.Context, text string) (prepared bool, err error) {
+func (r *runner) startWithoutCoordinator(ctx context.Context, text string) (prepared bool, err error) {
 	var own *config.Value
 	if r.opts.ConfigPath != "" {
 		stored := func() (string, error) { return text, nil }
-		if err := r.configureFromFile(stored); err != nil {
+		if err := r.configs.configureFromFile(stored); err != nil {
 			return false, err
 		}
-		own = r.config
+		own = r.model.config
 	}
 	if cached, err := config.Parse([]byte(text)); err != nil || own != nil && !itemsconfig.Agree(own, cached) {
 		return false, nil //nolint:nilerr // wait for the cluster's own configuration instead
 	}
-	r.configPath = coord.ConfigPath(r.opts.Type, r.opts.Name)
-	if err := r.buildEngine(text, "<cached>", own == nil); err != nil {
+	r.configs.configPath = coord.ConfigPath(r.opts.Type, r.opts.Name)
+	if err := r.model.buildEngine(text, "<cached>", own == nil); err != nil {
 		return false, err
 	}
 	if err := r.setUpJournalMethodsAndMixer(); err != nil {
@@ -372,7 +372,7 @@ func (r *nodeRunner) startWithoutCoordinator(ctx context.Context, text string) (
 	if err := r.restoreFromStateDir(ctx); err != nil {
 		return true, err
 	}
-	if !r.cachedManifestAllowsServing() {
+	if !r.model.cachedManifestAllowsServing() {
 		r.life.Set(lifecycle.State{Phase: lifecycle.Restoring, Reason: "it is waiting for the coordination service at " + r.opts.Coordinator})
 		return true, nil
 	}
@@ -383,32 +383,24 @@ func (r *nodeRunner) startWithoutCoordinator(ctx context.Context, text string) (
 }
 
 // cachedManifestAllowsServing reports whether the cached manifest lets the server serve.
-func (s *Server) cachedManifestAllowsServing() bool {
+func (s *servedModel) cachedManifestAllowsServing() bool {
 	m, version := s.cluster.member, s.replica.Current()
 	return m.Serving() && version.Name != 0 && m.Cached().Admits(version)
 }
 
 // verifyOfflineStart joins the cluster after the server has started without the coordination service. It returns an error
 // if the cached state with which the server started turns out to be outdated.
-func (r *nodeRunner) verifyOfflineStart(ctx context.Context) error {
+func (r *runner) verifyOfflineStart(ctx context.Context) error {
 	c := r.cluster
 	if err := r.joinClusterAndLog(ctx); err != nil {
 		return err
 	}
-	text, _, err := c.readLockAndFetchConfig(ctx, r.configFileText())
+	text, _, err := c.readLockAndFetchConfig(ctx, r.model.configFileText())
 	if err != nil {
 		return err
 	}
-	if now, err := config.Parse([]byte(text)); err != nil || !config.Equal(now, r.config) {
+	if now, err := config.Parse([]byte(text)); err != nil || !config.Equal(now, r.model.config) {
 		return errors.New("the cluster's configuration has changed while this server could not reach it: start it again")
 	}
 	return c.member.Connect(ctx)
-}
-
-// configFileText returns the text of the server's configuration file, or "" if it has none.
-func (s *Server) configFileText() string {
-	if s.opts.ConfigPath == "" {
-		return ""
-	}
-	return s.configText
 }

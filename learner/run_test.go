@@ -55,7 +55,7 @@ func TestLogOfALife(t *testing.T) {
 func TestStopWaitsForCalls(t *testing.T) {
 	r := start(t)
 	r.must(t, "push", "", "wait", 3)
-	e := r.engine.(*sums)
+	e := r.model.engine.(*sums)
 	type answer struct {
 		v       float64
 		failure error

@@ -6,119 +6,141 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"sync"
-	"sync/atomic"
+	"path/filepath"
+	"slices"
 	"time"
 
-	"github.com/jubatus/jubatus-go/coord/records/changes"
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/daemon"
-	"github.com/jubatus/jubatus-go/internal/wait"
-	"github.com/jubatus/jubatus-go/learner/cluster/consumers"
+	"github.com/jubatus/jubatus-go/internal/files"
+	"github.com/jubatus/jubatus-go/internal/version"
 	"github.com/jubatus/jubatus-go/learner/cluster/latelabel"
 	"github.com/jubatus/jubatus-go/learner/cluster/unshared"
 	"github.com/jubatus/jubatus-go/learner/disk/durable"
 	"github.com/jubatus/jubatus-go/learner/disk/modelfile"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/engine/config"
-	"github.com/jubatus/jubatus-go/learner/replica"
 	"github.com/jubatus/jubatus-go/learner/replica/lifecycle"
-	"github.com/jubatus/jubatus-go/learner/replica/positioned"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/access"
 	"github.com/jubatus/jubatus-go/rpc/limits/footprint"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 	"github.com/jubatus/jubatus-go/rpc/outcome"
 	"github.com/jubatus/jubatus-go/rpc/service"
+	"github.com/jubatus/jubatus-go/rpc/web"
 	"github.com/jubatus/jubatus-go/rpc/web/overview"
 	"github.com/jubatus/jubatus-go/rpc/wire/attemptid"
 	"github.com/jubatus/jubatus-go/rpc/wire/positions"
 	"github.com/jubatus/jubatus-go/rpc/wire/redact"
-	"github.com/jubatus/jubatus-go/rpc/wire/workload"
 )
 
-// Server is one server: an engine with its port, its files and its place in a cluster. It cannot be reused.
+// Server runs one engine with its port, its files and its place in a cluster. It assembles the parts that own its state,
+// and cannot be reused.
 type Server struct {
 	opts      Options
 	service   *service.Service
-	factory   engine.Factory
 	log       *slog.Logger
 	rpcServer *rpc.Server
 	overview  *overview.Reporter
-
-	// cluster is nil if the server is standalone.
-	cluster *cluster
-	names   misroutedCallDetector
-	life    *lifecycle.Lifecycle
+	life      *lifecycle.Lifecycle
+	started   time.Time
 
 	// handlers has the handler of each method, by name. Each points to a nil handler until buildMethodHandlers sets it.
 	handlers map[string]*rpc.Handler
 
-	// These fields are set while the lifecycle is Starting, and constant afterwards.
-	replica *replica.Replica
-	journal replica.Journal
-
-	// durable is the implementation of journal. It is nil if the server has no state directory.
-	durable *durable.Store
-
-	// config is the configuration as the user gave it. The model may use other column declarations, which are in
-	// storedEngine.Declarations.
-	config     *config.Value
-	configText string
-
-	// configPath says where the configuration came from, for get_status.
-	configPath string
-	engine     engine.Engine
-
-	// capabilities lists what the engine can do beyond engine.Engine.
-	capabilities engine.Capabilities
-
-	// storedEngine is the engine together with its read positions in message topics. Files, the journal and MIX use it
-	// instead of engine.
-	storedEngine *positioned.Engine
-	consumers    *consumers.Service
+	model       *servedModel
+	configs     *configLoader
+	files       *modelFiles
+	previous    *previousModels
+	admission   *admission
+	executor    *executor
+	sizeLimiter *sizeLimiter
+	repair      *repairer
+	lateLabels  *latelabel.Service
 
 	// skew detects queries whose data differ from the examples that the model has learned. It is nil if the model
 	// records no columns.
-	skew    *skewWatcher
-	started time.Time
+	skew *skewWatcher
 
-	// model is the model's lock. It guards the engine and the field version.
-	model sync.RWMutex
+	// history is nil in a cluster.
+	history *versionHistory
 
-	// version is the model's version, which says which changes it has in common with the models of other servers. Only
-	// n.replica changes it.
-	version changes.ModelVersion
+	// These fields are nil if the server is standalone.
+	cluster  *cluster
+	unshared *unshared.Persister
+	meter    *loadMeter
+}
 
-	// callPool is the pool of unused *engine.Call values.
-	callPool sync.Pool
+// New returns a server, to be started with Run or Open.
+func New(opts Options, factory engine.Factory) (*Server, error) {
+	svc, ok := service.Lookup(opts.Type)
+	if !ok {
+		return nil, fmt.Errorf("there is no service %q", opts.Type)
+	}
+	if opts.Log == nil {
+		opts.Log = slog.New(slog.DiscardHandler)
+	}
+	if opts.Now == nil {
+		opts.Now = time.Now
+	}
+	if opts.Sync == "" {
+		opts.Sync = durable.Always
+	}
+	if opts.FileMode == 0 {
+		opts.FileMode = files.Private
+	}
+	opts.Log = opts.Overview.Logger(opts.Log)
+	opts.Program = filepath.Base(opts.Program)
+	s := &Server{opts: opts, service: svc, log: opts.Log, life: lifecycle.New()}
+	s.createParts(factory)
+	s.rpcServer = s.newRPCServer()
+	s.registerMethods()
+	s.registerVersionMethods()
+	site := web.Options{
+		Settings: opts.HTTP, Service: svc, Engines: Rules, Name: opts.Name,
+		Program: opts.Program, Version: version.Program, Addr: opts.Addr, Log: opts.Log,
+		Collectors: append(slices.Clone(opts.Collectors), s.metrics()), Processes: s.listClusterProcesses,
+	}
+	if s.cluster != nil || opts.State != "" {
+		site.Ready = s.admission.checkReady
+	}
+	s.overview = s.newActivityOverview()
+	site.Overview = s.overview
+	web.Attach(s.rpcServer, site)
+	return s, nil
+}
 
-	// updates counts the calls that have changed the model, and learnedExamples counts the examples in these calls.
-	updates         atomic.Uint64
-	learnedExamples atomic.Uint64
+// createParts creates the parts that own the server's state. The engine follows once the configuration is known.
+func (s *Server) createParts(factory engine.Factory) {
+	o := &s.opts
+	if o.Connect != nil {
+		s.cluster = newCluster(o, s.service)
+	}
+	s.model = &servedModel{opts: o, service: s.service, factory: factory, log: s.log, cluster: s.cluster}
+	s.previous = &previousModels{opts: o, model: s.model}
+	s.admission = &admission{service: s.service, life: s.life, model: s.model, cluster: s.cluster}
+	s.admission.names = misroutedCallDetector{cluster: activity.Cluster{Type: o.Type, Name: o.Name}, port: o.Port}
+	s.repair = &repairer{opts: o, log: s.log, model: s.model, cluster: s.cluster}
+	s.repair.secondCopies.partialCopyWritten = make(chan struct{}, 1)
 
-	// antiEntropyLock is held while the server compares its data with those of other owners, so that only one comparison
-	// runs.
-	antiEntropyLock wait.Mutex
+	s.sizeLimiter = &sizeLimiter{
+		max: o.MaxModel, temporaryBytes: s.temporaryBytes, isLoading: s.isLoadingModel, mixState: s.cluster.currentMixSummary,
+		updateSignal: make(chan struct{}, 1),
+	}
+	s.executor = &executor{
+		service: s.service, model: s.model, cluster: s.cluster, life: s.life, sizeLimiter: s.sizeLimiter, tally: newChangeCounters(),
+		// Calls decode and convert their data in twice the memory budget for requests. That is a quarter of all memory.
+		scratchLimit: footprint.NewLimit(2 * o.Limits.Memory.Stats().Limit),
+	}
 
-	// stampCheckLock is held while the server checks the engine's timestamps for times in the future, and corrects them.
-	stampCheckLock wait.Mutex
-
-	// lastReport is the engine's latest status and quality, which get_status returns if it cannot lock the model in
-	// time.
-	lastReport atomic.Pointer[engineReport]
-
-	tally        *changeCounters
-	history      *versionHistory // nil in a cluster
-	files        modelFiles
-	previous     previousModels
-	secondCopies partialCopyDetector
-	unshared     *unshared.Persister // nil if the server is standalone
-	lateLabels   *latelabel.Service
-	callTracker  callTracker
-	processor    *workload.Processor // nil if the server is standalone
-	sizeLimiter  sizeLimiter
-	scratchLimit *footprint.Limit
+	s.files = newModelFiles(s.model, func() {
+		s.sizeLimiter.noteModelReplaced()
+		s.repair.secondCopies.mayBeMissing.Store(true)
+	})
+	s.configs = &configLoader{opts: o, log: s.log, cluster: s.cluster, model: s.model, files: s.files}
+	if s.cluster != nil {
+		s.unshared = s.newLocalOnlyDataPersister()
+	}
 }
 
 // RPCServer returns the RPC server with the server's methods.
@@ -127,7 +149,7 @@ func (s *Server) RPCServer() *rpc.Server { return s.rpcServer }
 // Test checks the configuration by creating the engine, as Run would. It writes
 // the result to w and returns nil or a *daemon.ExitError.
 func (s *Server) Test(ctx context.Context, w io.Writer) error {
-	s.logStartup()
+	s.opts.logStartup()
 	defer s.shutdownCluster(false)
 	err := s.dryRun(ctx)
 	if exit, ok := errors.AsType[*daemon.ExitError](err); ok {
@@ -151,7 +173,7 @@ func (s *Server) newRPCServer() *rpc.Server {
 	policy := &access.Policy{Settings: s.opts.Access, Role: s.service.RoleOf, Log: s.log}
 	policy.Model = func(method string, _ []byte) (own activity.Cluster) {
 		if _, ok := s.service.Method(method); ok || positions.Named(method) || method == attemptid.Discard.Name {
-			own = activity.Cluster{Type: s.service.Type, Name: s.names.userFacingName()}
+			own = activity.Cluster{Type: s.service.Type, Name: s.admission.names.userFacingName()}
 		}
 		return own
 	}
@@ -176,7 +198,7 @@ func (s *Server) newRPCServer() *rpc.Server {
 		Logger:      s.log,
 		Commit:      s.commitCalls,
 		Failed:      s.logFailedCall,
-		Stopping:    s.stoppingError(),
+		Stopping:    s.admission.stoppingError(),
 	})
 }
 

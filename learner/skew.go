@@ -37,21 +37,21 @@ type skewWatcher struct {
 
 // newSkewWatcher returns the watcher for the server's engine, or nil if the model records no columns.
 func (s *Server) newSkewWatcher() *skewWatcher {
-	getColumns := s.engine.Handlers()["get_columns"]
-	model, ok := skew.NewModel(s.config)
+	getColumns := s.model.engine.Handlers()["get_columns"]
+	model, ok := skew.NewModel(s.model.config)
 	if getColumns == nil || !ok {
 		return nil
 	}
 
-	model.Config = func() *config.Value { return s.storedEngine.Declarations.Present().Value }
+	model.Config = func() *config.Value { return s.model.storedEngine.Declarations.Present().Value }
 	model.Columns = func() ([]byte, error) {
 		call := &engine.Call{Context: context.Background()}
-		call.Begin(&s.model, service.Analysis)
+		call.Begin(&s.model.RWMutex, service.Analysis)
 		defer call.Unlock()
 		err := getColumns(call)
 		return call.Out, err
 	}
-	if describer, ok := s.engine.(engine.Describer); ok {
+	if describer, ok := s.model.engine.(engine.Describer); ok {
 		model.Describe = func(e *engine.ColumnSummary) {
 			s.model.RLock()
 			defer s.model.RUnlock()

@@ -26,8 +26,8 @@ const (
 
 // timestampCorrector returns the corrector of the timestamps of the engine's changes, or nil if the engine has none or
 // the server is standalone.
-func (s *Server) timestampCorrector() engine.StampCorrector {
-	if holder, ok := s.replica.Rejoin.Compare.(engine.Stamped); ok && s.cluster != nil {
+func (r *repairer) timestampCorrector() engine.StampCorrector {
+	if holder, ok := r.model.replica.Rejoin.Compare.(engine.Stamped); ok && r.cluster != nil {
 		return holder.Stamps()
 	}
 	return nil
@@ -35,10 +35,10 @@ func (s *Server) timestampCorrector() engine.StampCorrector {
 
 // watchFutureTimestamps checks periodically for timestamps in the future. They must be found promptly: once the clock
 // has passed a wrong timestamp, it looks valid.
-func (s *Server) watchFutureTimestamps(ctx context.Context) (stop func()) {
+func (r *repairer) watchFutureTimestamps(ctx context.Context) (stop func()) {
 	return wait.Go(ctx, func(ctx context.Context) {
 		for ctx.Err() == nil {
-			s.correctFutureTimestamps(ctx)
+			r.correctFutureTimestamps(ctx)
 			wait.Sleep(ctx, stampReviewPeriod)
 		}
 	})
@@ -46,7 +46,7 @@ func (s *Server) watchFutureTimestamps(ctx context.Context) (stop func()) {
 
 // correctTimestampsBeforeCopy is the layer that corrects timestamps in the future before other servers copy the data that
 // carry them. Otherwise, those servers would mistake an old change for one that has just been made.
-func (s *Server) correctTimestampsBeforeCopy(m *service.Method, next rpc.Handler) rpc.Handler {
+func (r *repairer) correctTimestampsBeforeCopy(m *service.Method, next rpc.Handler) rpc.Handler {
 	copies := func(*rpc.Request) bool { return true }
 	switch m.Name {
 	case "list_rows_here", "get_rows_here", "list_removed_here", "get_nodes_here":
@@ -57,7 +57,7 @@ func (s *Server) correctTimestampsBeforeCopy(m *service.Method, next rpc.Handler
 	}
 	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 		if copies(req) {
-			s.correctFutureTimestamps(ctx)
+			r.correctFutureTimestamps(ctx)
 		}
 		return next(ctx, req, out)
 	}
@@ -72,40 +72,40 @@ func isFullGraphLogRead(req *rpc.Request) bool {
 }
 
 // correctFutureTimestamps corrects timestamps from the future if other servers confirm this server's clock.
-func (s *Server) correctFutureTimestamps(ctx context.Context) {
-	corrector := s.timestampCorrector()
+func (r *repairer) correctFutureTimestamps(ctx context.Context) {
+	corrector := r.timestampCorrector()
 	if corrector == nil || !corrector.MayBeAhead() {
 		return
 	}
 	rpc.GiveWay(ctx)
-	if s.stampCheckLock.LockContext(ctx) != nil {
+	if r.stampCheckLock.LockContext(ctx) != nil {
 		return
 	}
-	defer s.stampCheckLock.Unlock()
+	defer r.stampCheckLock.Unlock()
 
-	s.model.RLock()
+	r.model.RLock()
 	ahead := corrector.Ahead()
-	s.model.RUnlock()
-	if !ahead || !s.isClockConfirmedByPeers(ctx) {
+	r.model.RUnlock()
+	if !ahead || !r.isClockConfirmedByPeers(ctx) {
 		return
 	}
 
-	err := s.runHandlerAsInternalCall(ctx, func(c *engine.Call) error {
+	err := r.runHandlerAsInternalCall(ctx, func(c *engine.Call) error {
 		if by := corrector.Correct(c); by > 0 {
-			s.log.Warn(fmt.Sprintf("a clock was ahead by %v or more: the times of the changes that were made then are corrected", by.Round(time.Second)))
+			r.log.Warn(fmt.Sprintf("a clock was ahead by %v or more: the times of the changes that were made then are corrected", by.Round(time.Second)))
 		}
 		return nil
 	})
 	if err != nil {
-		s.log.Debug("cannot record the correction of times: " + err.Error())
+		r.log.Debug("cannot record the correction of times: " + err.Error())
 	}
 }
 
 // isClockConfirmedByPeers reports whether other servers confirm that this server's clock is not behind.
-func (s *Server) isClockConfirmedByPeers(ctx context.Context) bool {
+func (r *repairer) isClockConfirmedByPeers(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, clockCheckTimeout)
 	defer cancel()
-	c := s.cluster
+	c := r.cluster
 	nodes, err := coord.FetchNodes(ctx, c.coordinator, coord.NodesPath(c.Type, c.Name))
 	if err != nil {
 		return false

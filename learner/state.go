@@ -10,11 +10,8 @@ import (
 	"github.com/jubatus/jubatus-go/learner/cluster/member"
 	"github.com/jubatus/jubatus-go/learner/cluster/mix"
 	"github.com/jubatus/jubatus-go/learner/disk/durable"
-	"github.com/jubatus/jubatus-go/learner/disk/replay"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/engine/config"
-	"github.com/jubatus/jubatus-go/rpc"
-	"github.com/jubatus/jubatus-go/rpc/service"
 )
 
 // This file connects a server with its state directory, if it has one.
@@ -22,13 +19,13 @@ import (
 func (s *Server) newStore() *durable.Store {
 	o := durable.Options{
 		Dir: s.opts.State, Sync: s.opts.Sync, Period: s.opts.CheckpointPeriod, BestEffort: s.opts.AgentState != nil,
-		Service: s.service, Engine: s.storedEngine, Model: &s.model, Config: s.config, Text: s.configText,
+		Service: s.service, Engine: s.model.storedEngine, Model: &s.model.RWMutex, Config: s.model.config, Text: s.model.configText,
 		Now: s.opts.Now, Log: s.log,
-		Build:  func(c *config.Value) (engine.Engine, error) { return s.newEngine(c, false) },
+		Build:  func(c *config.Value) (engine.Engine, error) { return s.model.newEngine(c, false) },
 		Locked: func() error { return member.Detach(s.opts.State) },
 	}
 	if c := s.cluster; c != nil {
-		o.Cluster, o.CompatibilityMode, o.Version = s.opts.Name, s.opts.CompatibilityMode, &s.version
+		o.Cluster, o.CompatibilityMode, o.Version = s.opts.Name, s.opts.CompatibilityMode, &s.model.version
 		o.Default, o.ID = s.opts.DefaultState, c.member.Service()
 		if s.opts.Mixer == mix.LinearMixer {
 			o.Mixing, o.LowWaterMark, o.First = mix.Replayers, c.readRequiredChanges, s.modelVersionForNewStateDir
@@ -42,12 +39,12 @@ func (s *Server) newStore() *durable.Store {
 			o.Rank, o.Locked = c.member.Rank, c.member.Open
 			o.Writes = c.member.Writes
 			o.Ring = func() (string, *manifest.Placement) { return c.ServerID(), c.handover.Placement() }
-			if o.LowWaterMark != nil && needsHolder(s.engine) {
+			if o.LowWaterMark != nil && needsHolder(s.model.engine) {
 				o.Holders = remoteHolders{c.holders, c}
 			}
 		}
 	}
-	o.Arrays = s.capabilities.PacksArrays
+	o.Arrays = s.model.capabilities.PacksArrays
 	if write := s.opts.Checkpoint; write != nil && (s.cluster == nil || o.Mixing != nil) {
 		o.Checkpoint = func(ctx context.Context, dir string) error { return write(ctx, dir, s.opts.serverID()) }
 	}
@@ -56,11 +53,11 @@ func (s *Server) newStore() *durable.Store {
 
 // restoreFromStateDir loads the model, and the predictions that wait for labels, from the state directory.
 func (s *Server) restoreFromStateDir(ctx context.Context) error {
-	if err := s.journal.Open(ctx); err != nil || s.durable == nil {
+	if err := s.model.journal.Open(ctx); err != nil || s.model.durable == nil {
 		return err
 	}
 	if s.cluster == nil {
-		s.consumers.IdentifyDirectory(s.opts.State)
+		s.executor.consumers.IdentifyDirectory(s.opts.State)
 	}
 	return s.lateLabels.Open(ctx, s.opts.State, s.opts.DefaultState)
 }
@@ -68,7 +65,7 @@ func (s *Server) restoreFromStateDir(ctx context.Context) error {
 // flushAndCloseStateDir writes all data that are not on disk yet to the state directory, and closes it.
 func (s *Server) flushAndCloseStateDir() error {
 	err := s.lateLabels.Close()
-	return errors.Join(s.journal.Close(), err)
+	return errors.Join(s.model.journal.Close(), err)
 }
 
 // readRequiredChanges returns the cluster's low-water mark: the changes that every model of the cluster must contain, and whose
@@ -92,66 +89,15 @@ func (s *Server) modelVersionForNewStateDir(ctx context.Context) (version change
 	}
 
 	if !s.unshared.Supervised() {
-		version, err = mix.First(ctx, s.cluster.coordinator, s.opts.Type, s.opts.Name, s.configText, s.isCompatibleConfig)
+		version, err = mix.First(ctx, s.cluster.coordinator, s.opts.Type, s.opts.Name, s.model.configText, s.model.isCompatibleConfig)
 	}
 
 	// A server that starts with data of its own must take the epoch from an active server, because the coordination
 	// service may not show a recent clear or load. With an older epoch, the server would drop its data as outdated when
 	// it joins.
-	bringsData := s.files.loaded.Load() != nil || s.mustFetchRowsFromPeers()
+	bringsData := s.files.loaded.Load() != nil || s.repair.mustFetchRowsFromPeers()
 	if err == nil && bringsData {
 		version.Epoch = max(version.Epoch, s.cluster.membership.ActiveEpoch(ctx))
 	}
 	return version, err
-}
-
-// isCompatibleConfig reports whether the server can use a model that was learned with the configuration text config.
-func (s *Server) isCompatibleConfig(config string) bool {
-	return config == s.configText || durable.Keeps(s.opts.Type, config, s.config)
-}
-
-// journaledHandler returns the RPC handler for m, which the engine's handler h implements. If the server has a state
-// directory, the changes of a call are journaled before it is answered.
-func (s *Server) journaledHandler(m *service.Method, h engine.Handler) rpc.Handler {
-	if !durable.Records(m) {
-		return s.retryIfColumnsChanged(s.wrapEngineHandler(m, h))
-	}
-	if s.durable == nil {
-		if m.Name == "clear" {
-			h = s.wrapClearToBeginEpoch(h)
-		}
-		return s.wrapEngineHandler(m, s.consumers.Advancing(m, h, h))
-	}
-	handle := s.wrapEngineHandler(m, s.consumers.Advancing(m, h, func(c *engine.Call) error {
-		return replay.Record(s.durable, m.Name, s.durable.NextCall(), c, h)
-	}))
-	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
-		if err := s.durable.Begin(req); err != nil {
-			return nil, err
-		}
-		defer s.durable.End()
-		req.Commit()
-		return handle(ctx, req, out)
-	}
-}
-
-// wrapClearToBeginEpoch wraps h, the engine's handler of clear, so that a successful clear also begins a new epoch of
-// the model. It is for servers without a state directory.
-func (s *Server) wrapClearToBeginEpoch(h engine.Handler) engine.Handler {
-	return func(c *engine.Call) error {
-		err := h(c)
-		if err == nil {
-			// The handler has locked the model, which stays locked until the call ends.
-			s.replica.Cleared(s.replica.NextEpoch())
-		}
-		return err
-	}
-}
-
-// commitJournal makes all changes so far durable, in a cluster also on a second machine.
-func (s *Server) commitJournal() error {
-	if s.durable == nil {
-		return nil
-	}
-	return s.durable.CommitWithCopy()
 }

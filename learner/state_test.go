@@ -22,7 +22,7 @@ func TestRestoring(t *testing.T) {
 func restoring(t *testing.T) {
 	s, err := New(Options{Type: "stat", State: filepath.Join(t.TempDir(), "state")}, factories["stat"])
 	if err == nil {
-		err = errors.Join(s.buildEngine(configText, "test", false), s.setUpJournalMethodsAndMixer())
+		err = errors.Join(s.model.buildEngine(configText, "test", false), s.setUpJournalMethodsAndMixer())
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -33,7 +33,7 @@ func restoring(t *testing.T) {
 		return err
 	}
 	ratio := func() (value float64) {
-		s.durable.Metrics(func(m *metrics.Metric, v float64, _ ...string) { value = max(value, v) })
+		s.model.durable.Metrics(func(m *metrics.Metric, v float64, _ ...string) { value = max(value, v) })
 		return value
 	}
 	if err := call("clear"); err == nil || !strings.HasPrefix(err.Error(), service.Restoring) {
@@ -42,15 +42,15 @@ func restoring(t *testing.T) {
 	if err := call("get_status"); err != nil {
 		t.Error(err)
 	}
-	if s.checkReady() == nil || ratio() != 0 {
+	if s.admission.checkReady() == nil || ratio() != 0 {
 		t.Errorf("ready before the model was restored, ratio %v", ratio())
 	}
-	if err := s.journal.Open(t.Context()); err != nil {
+	if err := s.model.journal.Open(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	defer s.journal.Close()
+	defer s.model.journal.Close()
 	s.life.Set(lifecycle.State{Phase: lifecycle.Serving})
-	if err := call("clear"); err != nil || s.checkReady() != nil || ratio() < 1 {
-		t.Errorf("clear: %v, ready: %v, ratio %v", err, s.checkReady(), ratio())
+	if err := call("clear"); err != nil || s.admission.checkReady() != nil || ratio() < 1 {
+		t.Errorf("clear: %v, ready: %v, ratio %v", err, s.admission.checkReady(), ratio())
 	}
 }

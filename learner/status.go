@@ -16,7 +16,7 @@ import (
 func (s *Server) getStatus(c *engine.Call) error {
 	status := procinfo.Status(s.opts.Program, s.opts.Version, s.started, s.opts.Now())
 	set := func(key, value string) { status[key] = value }
-	maps.Copy(status, s.currentReport().status)
+	maps.Copy(status, s.model.currentReport().status)
 	s.addStatusEntries(set)
 	c.Out = wire.AppendStatus(c.Out, s.opts.serverID(), status)
 	return nil
@@ -28,14 +28,14 @@ func (s *Server) addStatusEntries(set func(key, value string)) {
 	number := func(key string, v int64) { set(key, strconv.FormatInt(v, 10)) }
 	flag := func(key string, v bool) { number(key, int64(metrics.Flag(v))) }
 	set("type", o.Type)
-	set("timeout", s.idleTimeoutText())
+	set("timeout", s.opts.idleTimeoutText())
 	number("threadnum", int64(o.Threads))
 	set("datadir", o.DataDir)
 	set("logdir", o.LogDir)
 	set("log_config", o.LogConfig)
-	set("configpath", s.configPath)
+	set("configpath", s.configs.configPath)
 	flag("is_standalone", s.cluster == nil)
-	set("update_count", strconv.FormatUint(s.updates.Load(), 10))
+	set("update_count", strconv.FormatUint(s.executor.updates.Load(), 10))
 	saved, loaded := cmp.Or(s.files.saved.Load(), &saveOrLoadRecord{}), cmp.Or(s.files.loaded.Load(), &saveOrLoadRecord{})
 	number("last_saved", saved.at)
 	set("last_saved_path", saved.path)
@@ -57,7 +57,7 @@ func (s *Server) addStatusEntries(set func(key, value string)) {
 	if certs := o.Access.Certs; certs != nil {
 		number("certificate_expires", certs.Certificate().NotAfter.Unix())
 	}
-	s.journal.Status(set)
+	s.model.journal.Status(set)
 	if s.cluster == nil {
 		return
 	}
@@ -84,7 +84,7 @@ func (s *Server) addStatusEntries(set func(key, value string)) {
 		}
 		// The manifest can suspend updates (a hold). Confirm that only once no call is changing the model. Read the
 		// hold before the count of calls, so that no call can change the model after the confirmation.
-		if hold := s.cluster.member.Placement().Hold; hold != "" && s.callTracker.modelChangesInFlight.Load() == 0 {
+		if hold := s.cluster.member.Placement().Hold; hold != "" && s.admission.callTracker.modelChangesInFlight.Load() == 0 {
 			set("hold", hold)
 		}
 	}

@@ -54,27 +54,27 @@ var versionMetrics = map[string]bool{"accuracy": true, "log_loss": true, "mae": 
 // modelVersionMetadata returns the metadata that are archived with a version of the present model: its configuration,
 // its epoch, its counts of updates and its quality.
 func (s *Server) modelVersionMetadata() (r versions.Report, err error) {
-	if !s.hasEngineAndJournal() {
-		return r, s.checkReady()
+	if !s.admission.hasEngineAndJournal() {
+		return r, s.admission.checkReady()
 	}
-	if err := s.journal.Ready(); err != nil {
+	if err := s.model.journal.Ready(); err != nil {
 		return r, err
 	}
-	t := s.tally
+	t := s.executor.tally
 	r = versions.Report{
 		Incarnation: t.incarnation, Tally: versions.Tally{Changes: t.changes.Load(), Single: t.single.Load(), Owned: t.owned.Load(), Shared: t.shared.Load()},
-		Config: s.modelConfig(), Fresh: s.durable != nil && s.durable.Fresh(), Quality: map[string]float64{},
+		Config: s.model.modelConfig(), Fresh: s.model.durable != nil && s.model.durable.Fresh(), Quality: map[string]float64{},
 	}
-	for _, f := range s.currentReport().quality {
+	for _, f := range s.model.currentReport().quality {
 		if versionMetrics[f.Name] {
 			r.Quality[f.Name] = f.Value
 		}
 	}
 	s.model.RLock()
 	defer s.model.RUnlock()
-	if e := s.capabilities.Counter; e != nil {
+	if e := s.model.capabilities.Counter; e != nil {
 		r.Examples = new(e.Examples())
 	}
-	r.Epoch = s.version.Epoch
+	r.Epoch = s.model.version.Epoch
 	return r, nil
 }

@@ -32,7 +32,7 @@ func (l *Local) Close() { l.closed.Store(true) }
 
 // NewBatch returns an empty batch, or nil if the engine takes only encoded data.
 func (l *Local) NewBatch() engine.Batch {
-	if e, ok := l.server.engine.(engine.BatchLearner); ok {
+	if e, ok := l.server.model.engine.(engine.BatchLearner); ok {
 		return e.NewBatch()
 	}
 	return nil
@@ -44,16 +44,16 @@ func (l *Local) LearnBatch(ctx context.Context, b engine.Batch) error {
 		return err
 	}
 	c := engine.Call{Context: ctx}
-	c.Begin(&l.server.model, service.Update)
+	c.Begin(&l.server.model.RWMutex, service.Update)
 	defer c.Unlock()
-	err := l.server.engine.(engine.BatchLearner).LearnBatch(&c, b)
-	l.server.countUpdate(max(c.Learned, 1))
+	err := l.server.model.engine.(engine.BatchLearner).LearnBatch(&c, b)
+	l.server.executor.countUpdate(max(c.Learned, 1))
 	return rpc.AsRemote(err)
 }
 
 // Settle tells the engine that no further examples will come.
 func (l *Local) Settle() {
-	if e, ok := l.server.engine.(engine.Settler); ok {
+	if e, ok := l.server.model.engine.(engine.Settler); ok {
 		l.server.model.Lock()
 		defer l.server.model.Unlock()
 		e.Settle()
@@ -62,7 +62,7 @@ func (l *Local) Settle() {
 
 // Test gives a regression the errors of a test. An engine without quantiles has no ranges.
 func (l *Local) Test(pairs []engine.Pair) engine.Coverage {
-	e, ok := l.server.engine.(engine.Tester)
+	e, ok := l.server.model.engine.(engine.Tester)
 	if !ok {
 		return engine.Coverage{}
 	}
@@ -73,7 +73,7 @@ func (l *Local) Test(pairs []engine.Pair) engine.Coverage {
 
 // Silhouette returns how well the clusters fit their points, if the engine knows that.
 func (l *Local) Silhouette() (mean float64, ok bool) {
-	e, ok := l.server.engine.(engine.Clusterer)
+	e, ok := l.server.model.engine.(engine.Clusterer)
 	if !ok {
 		return 0, false
 	}
@@ -88,7 +88,7 @@ func (l *Local) Export(ctx context.Context, id string, write func(head, model []
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	head, model, err := l.server.packModelWithFileHeader(ctx, id)
+	head, model, err := l.server.files.packModelWithFileHeader(ctx, id)
 	if err != nil {
 		return err
 	}

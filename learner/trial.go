@@ -38,11 +38,11 @@ type trialHandlers struct {
 // trialLayer returns the layer that intercepts the calls with a trial.Request, which proxies add to compare a model
 // with its challenger.
 func (s *Server) trialLayer() layer {
-	if s.capabilities.Scorer == nil || s.cluster == nil {
+	if s.model.capabilities.Scorer == nil || s.cluster == nil {
 		return passThroughLayer
 	}
 	c := &trialHandlers{
-		engine: s.capabilities.Scorer, model: s.replica, configText: s.configText, pendingPredictions: s.capabilities.Waiting, consumers: s.consumers, now: s.opts.Now,
+		engine: s.model.capabilities.Scorer, model: s.model.replica, configText: s.model.configText, pendingPredictions: s.model.capabilities.Waiting, consumers: s.executor.consumers, now: s.opts.Now,
 	}
 	return c.wrapTrialMethods
 }

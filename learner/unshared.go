@@ -1,10 +1,8 @@
 package learner
 
 import (
-	"github.com/jubatus/jubatus-go/coord/records/changes"
 	"github.com/jubatus/jubatus-go/internal/statedir"
 	"github.com/jubatus/jubatus-go/learner/cluster/unshared"
-	"github.com/jubatus/jubatus-go/learner/disk/modelfile"
 )
 
 // This file connects a server of a cluster with the unshared.Persister of the data that only this server has.
@@ -18,10 +16,10 @@ func (s *Server) newLocalOnlyDataPersister() *unshared.Persister {
 		Member: s.cluster.member, Divided: s.service.Divided, CompatibilityMode: o.CompatibilityMode, Restore: s.cluster.restoreOnZooKeeper,
 		State: o.State, ModelPath: o.ModelPath, DataDir: o.DataDir, SavePath: path, Now: o.Now, Log: s.log,
 		Model: unshared.Model{
-			Complete: func() bool { return s.journal.Ready() == nil },
-			Fresh:    func() bool { return s.durable.Fresh() },
-			Updated:  func() bool { return s.updates.Load() > 0 },
-			Loaded:   s.files.lastLoaded, Load: s.loadInitialModel, Save: s.saveAs, Close: s.flushAndCloseStateDir,
+			Complete: func() bool { return s.model.journal.Ready() == nil },
+			Fresh:    func() bool { return s.model.durable.Fresh() },
+			Updated:  func() bool { return s.executor.updates.Load() > 0 },
+			Loaded:   s.files.lastLoaded, Load: s.files.loadInitialModel, Save: s.files.saveAs, Close: s.flushAndCloseStateDir,
 		},
 	})
 }
@@ -37,18 +35,4 @@ func (s *Server) useStateDirFromAgent(state *statedir.State) {
 		s.opts.State = state.Dir
 		s.cluster.member.BestEffort = true
 	}
-}
-
-// loadInitialModel gives a starting server the model in the file at path.
-func (s *Server) loadInitialModel(path string) error {
-	f, err := modelfile.Read(path)
-	if err != nil {
-		return err
-	}
-	commit, err := s.prepareModelFromFile(f, path)
-	if err == nil {
-		// No lock is needed, because nothing else uses the model yet.
-		s.replica.Replace(commit, changes.ModelVersion{})
-	}
-	return err
 }

@@ -13,7 +13,7 @@ const maxDroppedNames = 100
 // dropNonFiniteModelValues removes NaNs and infinities from the model that was just loaded from path, and logs them.
 // The parameter found describes the first such number in the file. The caller must hold the model's lock, unless
 // nothing else uses the model yet.
-func (s *Server) dropNonFiniteModelValues(path string, found error) {
+func (s *servedModel) dropNonFiniteModelValues(path string, found error) {
 	var dropped []string
 	if e := s.capabilities.Dropper; e != nil {
 		dropped = e.DropUnusable()

@@ -29,20 +29,20 @@ func (s *Server) setUpWatchdog() {
 	}
 	c.watchdog = watchdog.New(watchdog.Server{
 		Member: c.member, Coordinator: c.coordinator, Rejoining: returning, Log: s.log,
-		Client: rpc.ClientOptions{Dial: c.Dial, TLS: c.Access.Certs.Client}, Contents: s.dataSummaryForWatchdog,
+		Client: rpc.ClientOptions{Dial: c.Dial, TLS: c.Access.Certs.Client}, Contents: s.model.dataSummaryForWatchdog,
 	})
 	c.watchdog.Handle(s.rpcServer)
 }
 
 // dataSummaryForWatchdog returns the summary of the server's data that the watchdog publishes when it withdraws the server:
 // the model's version, the acknowledged updates, and whether predictions wait for labels.
-func (s *Server) dataSummaryForWatchdog() (c watchdog.Contents) {
+func (s *servedModel) dataSummaryForWatchdog() (c watchdog.Contents) {
 	if store := s.capabilities.Waiting; store != nil {
 		c.Predictions = store.Size() > 0
 	}
 
-	s.model.RLock()
-	defer s.model.RUnlock()
+	s.RLock()
+	defer s.RUnlock()
 	c.Model = s.version
 	if s.durable != nil {
 		c.Acknowledged = s.cluster.member.Writes.Acknowledged(s.durable.Updates())
@@ -51,11 +51,11 @@ func (s *Server) dataSummaryForWatchdog() (c watchdog.Contents) {
 }
 
 // checkNotWithdrawn returns an error while the server has withdrawn from its cluster.
-func (s *Server) checkNotWithdrawn() error {
-	if s.cluster == nil {
+func (a *admission) checkNotWithdrawn() error {
+	if a.cluster == nil {
 		return nil
 	}
-	if cause := s.cluster.watchdog.Withdrawn(); cause != "" {
+	if cause := a.cluster.watchdog.Withdrawn(); cause != "" {
 		return lifecycle.Refusal(service.NotReady + ": it has withdrawn, because " + cause)
 	}
 	return nil

@@ -61,7 +61,7 @@ func (c *unmanagedCluster) prepare(port int) *running {
 		o.CompatibilityMode = true
 	})
 	if c.typ == "stat" {
-		r.factory = stat.New
+		r.model.factory = stat.New
 	}
 	return r
 }
