@@ -62,9 +62,8 @@ func ReadConfig(ctx context.Context, c Coordinator, typ, name string) ([]byte, e
 	return node.Data, nil
 }
 
-// DeleteConfig deletes a cluster's config, and the node that says which updates a server's model must contain
-// (FloorPath). A new cluster with the same name can then begin with an empty model. It fails while a server of the
-// cluster runs.
+// DeleteConfig deletes a cluster's config, and the node that says which updates a server's model must contain (LowWaterMarkPath).
+// A new cluster with the same name can then begin with an empty model. It fails while a server of the cluster runs.
 func DeleteConfig(ctx context.Context, c Coordinator, typ, name string) error {
 	return withConfigLock(ctx, c, typ, name, func() error {
 		path := ConfigPath(typ, name)

@@ -40,8 +40,8 @@ type idState struct {
 	number  uint64 // The highest number that the generator has returned in this era.
 }
 
-// FollowIDs returns the ids of a cluster. With wary, every new session begins an era. That is for services whose data
-// can be replaced without a tool that advances the generators. The caller must close the result.
+// FollowIDs returns the id source of a cluster. If wary is set, every new session begins an era, which is needed for
+// services whose data can be restored without advancing the generators. The caller must close the result.
 func FollowIDs(c Coordinator, typ, name string, wary bool) *IDs {
 	g := &IDs{c: c, typ: typ, name: name, wary: wary}
 	g.stop = wait.Go(context.Background(), g.follow)
@@ -51,10 +51,10 @@ func FollowIDs(c Coordinator, typ, name string, wary bool) *IDs {
 // Close stops watching the era.
 func (g *IDs) Close() { g.stop() }
 
-// Next returns an id that is at least floor, which is above all ids that the caller has from before this call.
+// Next returns an id that is at least floor. floor must exceed all ids that the caller already has.
 func (g *IDs) Next(ctx context.Context, floor uint64) (uint64, error) {
 	for {
-		// The state is read first, so that a number from before a loss never gets the era from after it.
+		// Read the state first, so that a number issued before the generator was lost is never paired with a later era.
 		before := g.state()
 		era := before.era
 		if g.current(before) {
@@ -127,7 +127,7 @@ func (g *IDs) follow(ctx context.Context) {
 
 // advance makes both the server's era and the stored one at least era.
 func (g *IDs) advance(ctx context.Context, era uint64) error {
-	// This call waits while the service is away, so the session is read after it.
+	// This call waits while the service is unavailable, so the session is read after it.
 	path := IDEraPath(g.typ, g.name)
 	_, err := g.c.Get(ctx, path)
 	if err != nil && !errors.Is(err, ErrNoNode) {

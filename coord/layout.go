@@ -73,7 +73,7 @@ func MasterLockPath(typ, name string) string { return ClusterPath(typ, name) + "
 // directories use it.
 func LowWaterMarkPath(typ, name string) string { return ClusterPath(typ, name) + "/floor" }
 
-// IsLowWaterMark reports whether a path is the FloorPath of any cluster.
+// IsLowWaterMark reports whether a path is the LowWaterMarkPath of any cluster.
 func IsLowWaterMark(path string) bool { return isClusterPathWithSuffix(path, "/floor") }
 
 // IDPath returns the path of the node with the random id that distinguishes a cluster from others with the same name.

@@ -20,7 +20,7 @@ type missingDirCache struct {
 }
 
 // has reports whether dir is known to be missing. It also returns how often the cache has been cleared so far, which
-// the caller passes to add after it has read dir.
+// the caller passes to addUnlessInvalidated after it has read dir.
 func (m *missingDirCache) has(dir string) (known bool, changes int) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
@@ -29,7 +29,7 @@ func (m *missingDirCache) has(dir string) (known bool, changes int) {
 
 // addUnlessInvalidated records that dir is missing. changes is the count that missingDirCache.has returned before dir
 // was read. If the cache has been cleared since, dir may exist now, and nothing is recorded. If the result is true, the
-// caller must begin to watch the parent of dir, and call invalidate at every change.
+// caller must begin to watch the parent of dir, and call forgetAllDirs at every change.
 func (m *missingDirCache) addUnlessInvalidated(dir string, changes int) (watch bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -9,7 +9,7 @@ import (
 // expirer is a client that can end its session, and then opens another one.
 type expirer interface{ Expire() }
 
-// Client returns the attached client, which Suspend does not deprive of a session.
+// Client returns the attached client. Unlike the Coordinator, it still has a session after Suspend.
 func (c *Coordinator) Client() coord.Coordinator { return c.client }
 
 // CanSuspend reports whether the attached client supports Suspend and Resume.
@@ -24,7 +24,7 @@ func (c *Coordinator) Suspend() {
 	c.client.(expirer).Expire()
 }
 
-// Resume opens a new session. The one that Client has had since Suspend ends.
+// Resume opens a new session, and ends the session that Client has had since Suspend.
 func (c *Coordinator) Resume() {
 	c.suspended.Store(false)
 	c.client.(expirer).Expire()

@@ -62,7 +62,7 @@ type Config struct {
 	// Jubatus hosts stores a list of its members, which replaces them.
 	Endpoints []string
 
-	// Local is the endpoint to try first. If it is empty, that is a random one.
+	// Local is the endpoint to try first. If it is empty, a random one is tried first.
 	Local string
 
 	// TLS has the certificates for connections to members. If it is nil, they do
@@ -81,8 +81,7 @@ type Config struct {
 	// Closed, if not nil, is called once at the end of Close.
 	Closed func()
 
-	// Logger receives problems of the connection and changes of the session. If
-	// it is nil, that is the default logger.
+	// Logger receives connection problems and session changes. If it is nil, the default logger is used.
 	Logger *slog.Logger
 }
 
@@ -145,7 +144,7 @@ func (c *Client) Do(ctx context.Context, f func(context.Context, *clientv3.Clien
 	return c.call(ctx, "call", "/", func(ctx context.Context, etcd *clientv3.Client, _ bool) error { return f(ctx, etcd) })
 }
 
-// restored is called when the ensemble has the data of another time.
+// restored is called when the ensemble turns out to have been restored from a snapshot.
 func (c *Client) restored() {
 	c.session.abandon()
 	c.restartWatches()

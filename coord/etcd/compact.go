@@ -31,8 +31,8 @@ func (c *Client) keepCompacting() {
 	}
 }
 
-// compact deletes the revisions before one, unless hosted members do that, or other programs have
-// keys, whose history they may need.
+// compact deletes the history before revision. It does nothing if hosted members compact it themselves, or if other
+// programs store keys, whose history they may need.
 func (c *Client) compact(revision int64) error {
 	ctx, cancel := context.WithTimeout(c.ctx, time.Minute)
 	defer cancel()
@@ -50,7 +50,7 @@ func (c *Client) compact(revision int64) error {
 			return nil
 		}
 		if _, err = etcd.Compact(ctx, revision); errors.Is(err, rpctypes.ErrCompacted) {
-			return nil // by another process
+			return nil // already compacted by another process
 		}
 		return err
 	})

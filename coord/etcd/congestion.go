@@ -7,11 +7,11 @@ import (
 )
 
 const (
-	// slowAnswer is the duration of a call from which the ensemble counts as congested.
+	// slowAnswer is the call duration at which the ensemble counts as congested.
 	slowAnswer = firstAttempt / 2
-	// promptAnswer is the duration below which it no longer does.
+	// promptAnswer is the call duration below which the ensemble no longer counts as congested.
 	promptAnswer = slowAnswer / 8
-	// longCongestion is longer than the failover from a frozen member, which longer timeouts would only delay.
+	// longCongestion is how long congestion must last before timeouts grow. It exceeds the failover time from a frozen member.
 	longCongestion = 3 * firstAttempt
 )
 
@@ -21,9 +21,9 @@ const (
 type congestion struct {
 	mu      sync.Mutex
 	permit  chan struct{} // full during a request; nil unless the ensemble is congested
-	ended   chan struct{} // closed when it no longer is
+	ended   chan struct{} // closed when the congestion ends
 	began   time.Time
-	slowest time.Duration // of the recent attempts
+	slowest time.Duration // longest duration among the recent attempts
 }
 
 // observe records how long an attempt has taken.

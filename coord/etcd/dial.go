@@ -25,7 +25,7 @@ func Dialer(certs *cert.Folder, insecure bool, timeout time.Duration) func(ctx c
 	return dialer(certs, insecure, timeout)
 }
 
-// dialer is like Dialer, and offers some protocols in the handshake of TLS.
+// dialer is like Dialer, but offers the given protocols in the TLS handshake (ALPN).
 func dialer(certs *cert.Folder, insecure bool, timeout time.Duration, protocols ...string) func(context.Context, string) (net.Conn, error) {
 	plain := func(ctx context.Context, addr string) (net.Conn, error) {
 		return (&net.Dialer{Timeout: timeout}).DialContext(ctx, "tcp", addr)
@@ -34,7 +34,7 @@ func dialer(certs *cert.Folder, insecure bool, timeout time.Duration, protocols 
 	if certs == nil || !insecure {
 		return secure
 	}
-	var supported sync.Map // by address
+	var supported sync.Map // the addresses that have supported TLS
 	return func(ctx context.Context, addr string) (net.Conn, error) {
 		conn, err := secure(ctx, addr)
 		if err == nil {

@@ -8,11 +8,11 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// A member with a hung disk can forward an abandoned attempt to create a node long after the client has repeated it
-// elsewhere. If the node was deleted meanwhile, it would return, as a revoked token must not. A missing key has no
-// revision on which the attempt could depend, so all attempts depend on that of one key, which each repetition changes.
+// A member with a hung disk can forward an abandoned create long after the client has retried it elsewhere. If the node
+// was deleted meanwhile, it would reappear, which a revoked token must not. A missing key has no revision to make the
+// attempt conditional on, so all attempts are conditional on the revision of one fence key, which each retry changes.
 
-// fenceKey is written whenever a client repeats the creation of a node.
+// fenceKey is written whenever a client retries the creation of a node.
 const fenceKey = ownPrefix + "/fence"
 
 // creator creates nodes. It may be used concurrently.
@@ -20,8 +20,8 @@ type creator struct {
 	fence atomic.Int64 // the revision of fenceKey as it was last seen, or 0
 }
 
-// create writes the key of a node if the node does not exist. Otherwise it returns what the key has, which is empty if
-// the node has another one. again is set if an earlier attempt has had no answer.
+// create writes a node's key if the node does not exist. Otherwise it returns the existing key-value pair, which is
+// empty if the node exists under its other key. again is set if an earlier attempt went unanswered.
 func (c *creator) create(ctx context.Context, etcd *clientv3.Client, path string, put clientv3.Op, again bool) (*mvccpb.KeyValue, error) {
 	if again {
 		// Embedded members take a put outside a transaction for a manual edit, and refuse it.
@@ -45,7 +45,7 @@ func (c *creator) create(ctx context.Context, etcd *clientv3.Client, path string
 
 		existing := firstKey(resp.Responses[0].GetResponseRange().Kvs)
 		fence := firstKey(resp.Responses[1].GetResponseRange().Kvs).ModRevision
-		if fence == seen { // so the node exists
+		if fence == seen { // the fence is unchanged, so the node exists
 			return existing, nil
 		}
 		c.fence.Store(fence)

@@ -15,10 +15,10 @@ const maxAdvance = 1 << 19
 // history notices that an ensemble was restored from a snapshot: its revision does not continue the
 // ones that the client has seen.
 type history struct {
-	restored func() // called before the answer that shows it is used
+	restored func() // called on a restore, before the answer that reveals it is used
 
 	mu       sync.Mutex
-	revision int64 // the highest one since the last restore; 0 before the first answer
+	revision int64 // highest revision since the last restore; 0 before the first answer
 	restores int
 }
 
@@ -39,7 +39,7 @@ func (h *history) expect(linearizable bool) (answered func(revision int64)) {
 		h.mu.Lock()
 		defer h.mu.Unlock()
 		switch {
-		case restores != h.restores: // the answer may be from before or after that
+		case restores != h.restores: // the answer may be from before or after the restore
 		case linearizable && revision < before, h.revision > 0 && revision > h.revision+maxAdvance:
 			h.revision = revision
 			h.restores++

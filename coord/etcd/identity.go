@@ -30,7 +30,7 @@ const (
 // and would issue the same ids again, so its answers are errors.
 type identity struct {
 	logger *slog.Logger
-	id     atomic.Uint64 // of the ensemble; 0 before the first answer
+	id     atomic.Uint64 // the ensemble's id; 0 before the first answer
 	logged atomic.Uint64 // the last other ensemble that was logged
 }
 

@@ -70,7 +70,7 @@ func list(ctx context.Context, etcd *clientv3.Client, path string, nodes map[str
 			if err != nil {
 				return err
 			}
-			revision = cmp.Or(revision, resp.Header.Revision) // which is the newest one, also in later pages
+			revision = cmp.Or(revision, resp.Header.Revision) // the header has the newest revision, even in later pages
 			if more = resp.More; more {
 				from = nextPage(prefix, string(resp.Kvs[len(resp.Kvs)-1].Key))
 			}

@@ -19,12 +19,12 @@ const (
 	// its client has given up, so beginning again would only add to the load.
 	loginLimit = 4 * lastAttempt
 
-	// loginPause is the least time between two logins at one endpoint. It limits the load that a wrong password causes.
+	// loginPause is the minimum time between two logins at one endpoint. It limits the load that a wrong password causes.
 	loginPause = time.Second
 )
 
-// login has the token that all calls and watches of a user share. It replaces that of clientv3, which needs a running
-// member when a client is created, and does not renew the token of a stream.
+// login has the token that all calls and watches of a user share. It replaces clientv3's authentication, which needs a
+// running member when a client is created, and does not renew the token of a stream.
 type login struct {
 	user, password string
 	running        sync.WaitGroup // attempts, which end when their endpoint is closed
@@ -106,7 +106,7 @@ func (l *login) begin(ep *endpoint) (*token, *loginAttempt) {
 	return nil, attempt
 }
 
-// authenticate logs in, unless that has succeeded at another endpoint meanwhile.
+// authenticate logs in, unless a login has succeeded at another endpoint meanwhile.
 func (l *login) authenticate(c *clientv3.Client) (*token, error) {
 	if present := l.present(); present != nil {
 		return present, nil

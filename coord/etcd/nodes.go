@@ -85,8 +85,8 @@ func (c *Client) Set(ctx context.Context, path string, data []byte) (version int
 	return version, err
 }
 
-// setUnchanged sets a node's data and returns its new version. It must be repeated
-// if done is false, because another client has changed the node at the same time.
+// setUnchanged sets a node's data and returns its new version. It must be retried if done is false, because another
+// client has changed the node at the same time.
 func setUnchanged(ctx context.Context, etcd *clientv3.Client, path, data string) (v int64, done bool, err error) {
 	node, kvs, marks, err := get(ctx, etcd, path)
 	if err != nil {
@@ -96,8 +96,8 @@ func setUnchanged(ctx context.Context, etcd *clientv3.Client, path, data string)
 	return node.Version + 1, done, err
 }
 
-// setAnyway is like setUnchanged, but usually needs only one request. If that
-// arrives late, it overwrites whatever the node has then.
+// setAnyway is like setUnchanged, but usually needs only one request. If the request arrives late, it overwrites
+// whatever the node has then.
 func setAnyway(ctx context.Context, etcd *clientv3.Client, path, data string) (v int64, done bool, err error) {
 	mark := directoryKey(path)
 	resp, err := etcd.Txn(ctx).
@@ -131,8 +131,7 @@ func setAnyway(ctx context.Context, etcd *clientv3.Client, path, data string) (v
 	return version(1, marks), resp.Succeeded, nil
 }
 
-// Create implements coord.Coordinator. Parents need not exist.
-// An attempt that arrives after its repetition creates nothing.
+// Create implements coord.Coordinator. Parents need not exist. An attempt that arrives after its retry creates nothing.
 func (c *Client) Create(ctx context.Context, path string, data []byte, kind coord.Kind) (string, error) {
 	switch {
 	case path == "/":
@@ -239,18 +238,16 @@ type sequential struct {
 	data            []byte
 	lease           clientv3.LeaseID
 
-	// The number to use, while the counter has this revision. It is 0 if the
-	// counter does not exist yet.
+	// path has the sequence number to try, which is valid while the counter's revision is unchanged. That revision is 0
+	// if the counter does not exist yet.
 	path     string // empty if the number has to be read
 	number   uint64
 	revision int64
 }
 
-// create creates the node. After an error it can be called again, even if the
-// service has carried out the first call, or will do so later: the next call
-// uses the same number, and only one transaction can take that. If a node with
-// this number has our lease, it is the one, because a client creates one at a
-// time.
+// create creates the node. After an error it can be called again, even if the service has carried out the first call,
+// or will do so later: the next call uses the same number, and only one transaction can take that. If a node with this
+// number has our lease, it is our node, because a client creates one at a time.
 func (s *sequential) create(ctx context.Context, etcd *clientv3.Client) error {
 	for {
 		if s.path == "" {
@@ -332,8 +329,8 @@ func (c *Client) Delete(ctx context.Context, path string) error {
 	})
 }
 
-// deleteUnchanged deletes a node. It must be repeated if done is false, because
-// another client has changed the node at the same time.
+// deleteUnchanged deletes a node. It must be retried if done is false, because another client has changed the node at
+// the same time.
 func deleteUnchanged(ctx context.Context, etcd *clientv3.Client, path string) (done bool, err error) {
 	_, kvs, marks, err := get(ctx, etcd, path)
 	if err != nil && !errors.Is(err, coord.ErrNoNode) { // a missing node can still have a counter

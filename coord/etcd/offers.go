@@ -16,9 +16,8 @@ const (
 
 const offersPath = ownPrefix + "/offers"
 
-// Offer offers a slot to the ensemble until the session ends. If the operator
-// has removed the slot, that has no effect unless the offer is new, which means
-// that it is not the continuation of one in an earlier session.
+// Offer offers a slot to the ensemble until the session ends. If the operator has removed the slot, only a new offer
+// takes effect; isNew is false for an offer that continues one from an earlier session.
 func (c *Client) Offer(ctx context.Context, slot string, isNew bool) error {
 	return c.call(ctx, "create", OfferKeys+slot, func(ctx context.Context, etcd *clientv3.Client, _ bool) error {
 		lease, err := c.session.current()

@@ -19,8 +19,8 @@ type outage struct {
 	probe          chan struct{} // makes the session try at once
 
 	mu          sync.Mutex
-	first, last time.Time     // when attempts have failed
-	cause       error         // of the last failure
+	first, last time.Time     // times of the first and last failed attempts
+	cause       error         // error of the last failed attempt
 	ended       chan struct{} // closed by the next answer; nil unless an attempt has failed since the last one
 }
 
@@ -49,7 +49,7 @@ func (o *outage) end() {
 }
 
 // state returns the channel that is closed at the end of the outage, and the longest pause between two attempts of the
-// session. That is 0 unless there is an outage, and it is no longer short.
+// session. The pause is 0 unless an outage has lasted longer than shortOutage.
 func (o *outage) state() (ended <-chan struct{}, pause time.Duration) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -67,7 +67,7 @@ func (o *outage) delay(ctx context.Context) {
 	}
 }
 
-// callPauses is how many of the session's pauses another call waits at most. It may get an answer that the session does not.
+// callPauses is how many of the session's pauses other calls wait at most, since they may succeed while the session's calls fail.
 const callPauses = 5
 
 // await waits before an attempt of a call, unless the outage is short or ends meanwhile. If ctx ends first, it returns
@@ -102,16 +102,16 @@ func (o *outage) reconnects() backoff.Config {
 const (
 	// shortOutage is long enough for an election, whose end the client should notice at once.
 	shortOutage = 2 * time.Second
-	// outageShare is the ratio of an outage's duration to the pauses in it, which prolong it for the client.
+	// outageShare is the ratio of an outage's duration to the retry pause. It limits how much pauses prolong the outage.
 	outageShare = 8
 )
 
-// outagePause returns the longest delay of the session's retry after an outage has lasted for some time.
+// outagePause returns the maximum delay before the session's next retry, given how long the outage has lasted.
 func outagePause(lasted, sessionTimeout time.Duration) time.Duration {
 	return min(max(lasted-shortOutage, 0)/outageShare, longestOutagePause(sessionTimeout))
 }
 
-// longestOutagePause leaves most of the session's timeout, within which the client must renew its lease once there is a leader again.
+// longestOutagePause returns the upper limit of outagePause. It leaves most of the session timeout for renewing the lease.
 func longestOutagePause(sessionTimeout time.Duration) time.Duration {
 	return min(sessionTimeout/5, 2*time.Second)
 }

@@ -8,8 +8,8 @@ import (
 	"google.golang.org/grpc"
 )
 
-// progress tells an endpoint that is busy from one that has failed. Leaving an endpoint restarts all calls and watches of
-// the client, which would only add to the load of a busy ensemble.
+// progress distinguishes a busy endpoint from a failed one. Leaving an endpoint restarts all calls and watches of the
+// client, which would only add to the load of a busy ensemble.
 type progress struct {
 	// answered is when the endpoint has last executed a request. Renewals of leases do not count, because a member whose
 	// disk hangs still passes them on to the leader.
@@ -21,7 +21,7 @@ const (
 	// the calls which were sent before a failure do not count.
 	recentAnswer = firstAttempt / 2
 
-	// patientAttempts is how often a call is repeated at an endpoint that answers only other calls in time.
+	// patientAttempts is how often a call is retried at an endpoint that answers only other calls in time.
 	patientAttempts = 2
 )
 

@@ -21,7 +21,7 @@ func (c *Client) Replace(ctx context.Context, path string, data []byte, version 
 // replacement is one call of Replace.
 type replacement struct {
 	path, data string
-	version    int64 // of the node whose data is replaced
+	version    int64 // expected version of the node
 	unanswered bool  // the answer to a transaction was lost
 }
 
@@ -57,7 +57,7 @@ func (r *replacement) try(ctx context.Context, etcd *clientv3.Client, _ bool) er
 func putUnchanged(ctx context.Context, etcd *clientv3.Client, path, data string, kvs, marks []*mvccpb.KeyValue) (bool, error) {
 	var options []clientv3.OpOption
 	if len(kvs) > 0 {
-		options = append(options, clientv3.WithIgnoreLease()) // it keeps its owner
+		options = append(options, clientv3.WithIgnoreLease()) // keep the node's lease
 	}
 	resp, err := etcd.Txn(ctx).
 		If(unchanged(path, kvs), unchanged(directoryKey(path), marks)).

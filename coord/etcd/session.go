@@ -31,7 +31,7 @@ type session struct {
 	lease     clientv3.LeaseID // 0 if there is none
 	ttl       time.Duration    // as granted
 	confirmed time.Time        // when the last answered keepalive was sent
-	abandoned clientv3.LeaseID // must be revoked before there is a new one; 0 if none
+	abandoned clientv3.LeaseID // lease to revoke before a new one is granted; 0 if none
 	ended     int              // number of leases that were lost
 }
 
@@ -42,7 +42,7 @@ func newSession(c *Client) *session {
 	return s
 }
 
-// state returns what coord calls the session.
+// state returns the session's state as a coord.Session.
 func (s *session) state() coord.Session {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -59,7 +59,7 @@ func (s *session) state() coord.Session {
 // the holder of a lock takes some time between checking the session and acting.
 func validFor(ttl time.Duration) time.Duration { return ttl - ttl/5 }
 
-// owner returns a lease as coord.Node.Owner has it.
+// owner formats a lease for coord.Node.Owner.
 func owner(lease clientv3.LeaseID) string { return strconv.FormatInt(int64(lease), 16) }
 
 // current returns the lease for new ephemeral nodes.
@@ -150,7 +150,7 @@ func (s *session) checkSoon() { wait.Wake(s.check) }
 func (s *session) run() {
 	ctx, logger := s.c.ctx, s.c.logger
 	defer s.expiry.Stop()
-	failed := false // the last time
+	failed := false // whether the previous attempt failed
 	wait := s.period()
 	for {
 		select {
@@ -201,7 +201,7 @@ func (s *session) reopen(ctx context.Context) error {
 	defer cancel()
 	s.mu.Lock()
 	abandoned := s.abandoned
-	s.abandoned = 0 // if revoking fails, it expires
+	s.abandoned = 0 // if revoking fails, the lease expires
 	s.mu.Unlock()
 	if abandoned != 0 {
 		if err := s.end(limited, abandoned); err != nil {
@@ -241,7 +241,7 @@ func (s *session) keepAlive(ctx context.Context, c *clientv3.Client, lease clien
 		return 0, rpctypes.Error(err)
 	}
 	if err := stream.Send(&pb.LeaseKeepAliveRequest{ID: int64(lease)}); err != nil {
-		// Recv returns the reason.
+		// Recv returns the reason why the send failed.
 		if _, rerr := stream.Recv(); rerr != nil {
 			err = rerr
 		}

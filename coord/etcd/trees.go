@@ -11,8 +11,8 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 )
 
-// ReadTrees returns the nodes at and below some roots by path, with one request. Those of the roots in namesOnly lack
-// their data. No root may be below another one.
+// ReadTrees returns the nodes at and below the given roots by path, with one request. Nodes under the roots in
+// namesOnly have no data. No root may be below another.
 func (c *Client) ReadTrees(ctx context.Context, withData, namesOnly []string) (map[string]coord.Node, error) {
 	roots := slices.Concat(withData, namesOnly)
 	var reads []clientv3.Op

@@ -53,8 +53,8 @@ type Client struct {
 	log    *slog.Logger
 	dialer *dialer
 
-	user        string    // of the login; empty for none
-	maskWarning sync.Once // about entries of an ACL that cannot be inherited
+	user        string    // the login's user; empty if there is none
+	maskWarning sync.Once // warns once about ACL entries that cannot be inherited
 
 	ctx  context.Context // ends with Close
 	stop context.CancelFunc
@@ -244,8 +244,8 @@ func call[T any](ctx context.Context, c *Client, once bool, f func() (T, error))
 // maxData is the size of a node's data that fits into a request, with ZooKeeper's default for jute.maxbuffer.
 const maxData = 1<<20 - 1024
 
-// write is like call for a request with data. A server closes the connection if they are too large for it,
-// so such a request is not repeated.
+// write is like call for a request with data. A server closes the connection if the data is too large, so an oversized
+// request is not retried.
 func write[T any](ctx context.Context, c *Client, data []byte, once bool, f func() (T, error)) (T, error) {
 	large := len(data) > maxData
 	value, err := call(ctx, c, once || large, f)

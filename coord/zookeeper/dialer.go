@@ -31,17 +31,17 @@ type dialer struct {
 	current  *connection
 	closed   bool
 	refused  time.Duration // for how long servers have accepted connections without replying
-	accepted time.Time     // when one last did
+	accepted time.Time     // when a server last accepted a connection
 }
 
-// The places of the last transaction and of the password in a client's handshake, which begins with its
-// length and the protocol version. The timeout, the session's id and the password's length are between them.
+// The offsets of the last transaction and of the password in a client's handshake, which begins with its length and the
+// protocol version. The timeout, the session's id and the password's length are between them.
 const (
 	transactionAt = 8
 	passwordAt    = 32
 )
 
-// maxPause is more than the library's pause between two connections. In a longer one, no server was running.
+// maxPause exceeds the library's pause between two connections. A longer gap means that no server was running.
 const maxPause = 2 * time.Second
 
 // maxReply is more than the length of any reply to the handshake. The library allocates as much as a reply announces.
@@ -80,7 +80,7 @@ func (d *dialer) dial(_, address string, timeout time.Duration) (net.Conn, error
 		return nil, net.ErrClosed
 	}
 	if d.current != nil {
-		d.current.Close() // which the library does not do when a session has expired
+		d.current.Close() // the library does not close it when a session expires
 	}
 	d.refused += min(time.Since(d.accepted), maxPause)
 	d.accepted = time.Now()

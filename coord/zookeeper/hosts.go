@@ -30,21 +30,19 @@ func parseHosts(text string) (hosts []string, root string, err error) {
 // lookupLimit is the timeout for resolving a name.
 const lookupLimit = 2 * time.Second
 
-// hostProvider selects the address that the library tries next. Unlike the
-// library's own, it resolves a name whenever that has its turn, so that names
-// may change or be unknown at first, and it tries each address twice before it
-// pauses: the first connection after an outage may only show that the session
-// has expired.
+// hostProvider selects the address that the library tries next. Unlike the library's own, it resolves a name each time
+// it tries it, so that names may change or be unknown at first, and it tries each address twice before it pauses: the
+// first connection after an outage may only show that the session has expired.
 type hostProvider struct {
 	ctx    context.Context // ends the lookups of Next
 	lookup func(ctx context.Context, host string) ([]string, error)
 
 	servers []string // host:port; constant after Init
 
-	// Only the library's connecting goroutine uses these.
+	// Only the library's connecting goroutine uses the following fields.
 	next    int
-	tries   int      // of servers, since the last success
-	server  string   // the one that has its turn
+	tries   int      // servers tried since the last success
+	server  string   // the server being tried
 	address string   // the last result of Next
 	untried []string // the server's remaining addresses
 }
@@ -108,5 +106,5 @@ func (h *hostProvider) resolve(ctx context.Context, server string) (addresses []
 // connected.
 func (h *hostProvider) Connected() {
 	h.tries = 0
-	h.untried = nil // they may be outdated when the connection ends
+	h.untried = nil // the addresses may be outdated when the connection ends
 }

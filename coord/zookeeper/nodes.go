@@ -52,7 +52,7 @@ func (c *Client) Set(ctx context.Context, path string, data []byte) (int64, erro
 // Replace implements coord.Coordinator.
 func (c *Client) Replace(ctx context.Context, path string, data []byte, version int64) (int64, error) {
 	if version < 0 || version > math.MaxInt32 {
-		return 0, at(path, coord.ErrChanged) // no node has it, but -1 would stand for any version
+		return 0, at(path, coord.ErrChanged) // no node has this version, and -1 would match any
 	}
 	unanswered := false
 	next, err := write(ctx, c, data, false, func() (int64, error) {

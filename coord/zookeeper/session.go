@@ -19,9 +19,9 @@ type session struct {
 	// in this session. The time of the answer would not do: it may have been in
 	// a buffer while this process was stopped.
 	confirmed time.Time
-	wasValid  bool // when subscribers were last notified
-	lapsed    bool // it was invalid at some time since then
-	timedOut  bool // it was logged that the session may be lost
+	wasValid  bool // validity when subscribers were last notified
+	lapsed    bool // whether it was invalid at any time since the last notification
+	timedOut  bool // whether the possible loss of the session was logged
 	lost      int  // number of sessions before this one
 }
 

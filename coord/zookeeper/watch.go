@@ -61,7 +61,7 @@ func (c *Client) keepWatch(w *watch) {
 		set, err := c.setWatches(w.path, &node, &children)
 		switch {
 		case err != nil && c.ctx.Err() != nil:
-			continue // which returns, since the client is closed
+			continue // the next iteration returns, since the client is closed
 		case err != nil:
 			c.log.Debug("setting a watch failed", "path", w.path, "error", err)
 		case set:
@@ -140,7 +140,7 @@ func (c *Client) setWatches(path string, node, children *<-chan zk.Event) (set b
 		}
 		events, err := c.watchChildren(path)
 		if errors.Is(err, coord.ErrNoNode) {
-			// The node was deleted since its watch was set, which fires that.
+			// The node was deleted after its watch was set, so that watch fires.
 			select {
 			case <-*node:
 				*node = nil

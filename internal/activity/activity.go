@@ -4,7 +4,7 @@ package activity
 
 import "time"
 
-// Cluster identifies a cluster. A standalone server is one without a name.
+// Cluster identifies a cluster. The name is empty for a standalone server.
 type Cluster struct {
 	Type string `json:"type"`
 	Name string `json:"name"`
@@ -48,22 +48,21 @@ type Loss struct {
 	At   float64 `json:"at"`
 }
 
-// Metrics are the state of a process. Those about calls and the processor cover
-// the last ten seconds.
+// Metrics describe the state of a process. The call and CPU metrics cover the last ten seconds.
 type Metrics struct {
-	Active   bool    `json:"active"` // calls can be sent to it
+	Active   bool    `json:"active"` // whether the process accepts calls
 	Calls    float64 `json:"calls"`  // per second
-	P50      float64 `json:"p50"`    // answer time that half of the calls do not exceed
+	P50      float64 `json:"p50"`    // median latency
 	P99      float64 `json:"p99"`
 	CPU      float64 `json:"cpu"`    // share of one core
 	Memory   int64   `json:"memory"` // bytes
 	Version  uint64  `json:"version"`
 	Mixed    float64 `json:"mixed"`    // time of the last MIX; 0: never
-	Unshared uint64  `json:"unshared"` // examples learned since then
+	Unshared uint64  `json:"unshared"` // examples learned since the last MIX
 	Delay    float64 `json:"delay"`    // seconds since the oldest update that is not shared; 0: none
-	Children []Child `json:"children"` // of an agent
+	Children []Child `json:"children"` // the servers that an agent runs
 
-	// LearnsIn is the name of a server's cluster if its model has a learning server. That name decides which one it is.
+	// LearnsIn is the name of the server's cluster if the model has a learning server, which is chosen by this name.
 	LearnsIn string `json:"learns_in,omitempty"`
 	// Epoch changes when a server's model is cleared or replaced. It is nil if it is not known.
 	Epoch *uint64 `json:"epoch,omitempty"`
@@ -76,7 +75,7 @@ type Child struct {
 	Server string `json:"server"` // type/name
 	Addr   string `json:"addr"`
 	State  string `json:"state"`
-	Reason string `json:"reason"` // of a crash
+	Reason string `json:"reason"` // why the server crashed
 }
 
 // Sample is the time, the unshared examples at that time, and the number of calls
@@ -90,7 +89,7 @@ type Round struct {
 	Took     float64 `json:"took"`
 	Bytes    int     `json:"bytes"`
 	Version  uint64  `json:"version"`
-	Examples uint64  `json:"examples"` // that the server has contributed
+	Examples uint64  `json:"examples"` // number of examples that the server contributed
 }
 
 // Line is a line of a log.
@@ -98,7 +97,7 @@ type Line struct {
 	At      float64 `json:"at"`
 	Level   string  `json:"level"`
 	Text    string  `json:"text"`
-	Routine bool    `json:"routine"` // it is logged in every MIX
+	Routine bool    `json:"routine"` // whether every MIX logs this line
 }
 
 // Ensemble is the state of the coordination service.
@@ -117,5 +116,5 @@ type EnsembleMember struct {
 	State string `json:"state"` // leads, follows, joins, away; empty: unknown
 }
 
-// Seconds returns a time as a number with fractions.
+// Seconds returns t as a Unix time in fractional seconds.
 func Seconds(t time.Time) float64 { return float64(t.UnixMicro()) / 1e6 }

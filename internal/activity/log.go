@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	keptLines = 200  // by a Log
+	keptLines = 200  // number of lines that a Log keeps
 	maxLine   = 1000 // bytes of a line that are kept
 )
 
@@ -42,7 +42,7 @@ func (l *Log) Since(t float64) (lines []Line, now float64) {
 	return lines, now
 }
 
-// now returns a time after all that it has returned before.
+// now returns the current time. Successive results are strictly increasing.
 func (l *Log) now() float64 {
 	l.last = max(Seconds(time.Now()), l.last+1e-6)
 	return l.last
@@ -99,7 +99,7 @@ func (h *handler) Handle(ctx context.Context, r slog.Record) error {
 	text := b.String()
 	text = text[:min(len(text), 4*maxLine)]
 	if strings.Contains(text, "\n") {
-		text = strings.Join(strings.Fields(text), " ") // such as the list of settings at the start
+		text = strings.Join(strings.Fields(text), " ") // flattens multi-line messages, such as the settings at startup
 	}
 
 	// Log files keep the original's name for this lock, although most clusters have no ZooKeeper.

@@ -5,12 +5,12 @@ import "slices"
 // Risk is what the failure of one machine or the expiry of a credential would cost, or a fault that the cluster
 // tolerates. It is only a warning.
 type Risk struct {
-	Cluster        // the model; empty if it concerns none
+	Cluster        // the affected model; empty if there is none
 	Cost    string `json:"cost"` // one of the constants below
 	What    string `json:"what"`
 	Remedy  string `json:"remedy"`
 
-	// Consequence is set if the risk only follows from an absent machine or another fault, and ends with that.
+	// Consequence is set if the risk is only a side effect of an absent machine or another fault, and ends with its cause.
 	Consequence bool `json:"consequence,omitempty"`
 }
 
@@ -26,11 +26,11 @@ type Condition struct {
 // The kinds of costs.
 const (
 	CostModel        = "model"        // all of its servers are on one machine
-	CostRows         = "rows"         // some have no copy on a second machine
+	CostRows         = "rows"         // some rows have no replica on a second machine
 	CostKeys         = "keys"         // the engine keeps a single copy of each
 	CostCoordination = "coordination" // the voters would lose their majority
 	CostAccess       = "access"       // a client's certificate or token expires, or strangers may have a role
-	CostFault        = "fault"        // a link, a disk or a clock is faulty now, or a process lacks files
+	CostFault        = "fault"        // a link, disk or clock is faulty, or a process is short of descriptors
 )
 
 // Distinct concatenates lists of risks, and leaves out repetitions.

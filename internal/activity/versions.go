@@ -14,8 +14,8 @@ type Version struct {
 	Quality  map[string]float64 `json:"quality,omitempty"`
 	// Cause is the command before which the version was kept, or Scheduled.
 	Cause string `json:"cause,omitempty"`
-	// After is the command that has brought the model, if the version was kept only because it had none. It is AfterFile
-	// if the version is imported.
+	// After is the command that created the model, if the version was kept only because the model had no version yet.
+	// It is AfterFile for an imported version.
 	After string `json:"after,omitempty"`
 	// Discarded is set if the present model does not descend from the version. It is not stored.
 	Discarded bool `json:"discarded,omitempty"`
@@ -24,8 +24,8 @@ type Version struct {
 // AfterFile is Version.After for an imported version.
 const AfterFile = "file"
 
-// Imported reports whether the version is a file that a rollback or a start was given. It is not a state of the model that
-// answered at its time, and has no ancestors.
+// Imported reports whether the version came from a file passed to a rollback or at startup. Such a version was not the
+// served model at its Time, and has no ancestors.
 func (v Version) Imported() bool { return v.After == AfterFile }
 
 // When returns the local time of a version. It is rounded up, so that it is not before the version.

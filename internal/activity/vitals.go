@@ -24,7 +24,7 @@ type Vitals struct {
 	MaxFiles uint64  `json:"max_files"` // 0: unknown
 }
 
-// OwnVitals returns those of this process.
+// OwnVitals returns the vitals of this process.
 func OwnVitals() Vitals {
 	open, limit := procinfo.Files()
 	return Vitals{PID: os.Getpid(), Clock: Seconds(time.Now()), Files: open, MaxFiles: limit}
@@ -42,7 +42,7 @@ type Reading struct {
 	Sent, Received float64 // by the clock of the caller
 }
 
-// Faults returns a warning for each process that lacks files, and for each machine whose clock is off.
+// Faults returns a warning for each process that is short of file descriptors, and for each machine whose clock is off.
 func Faults(readings []Reading) []Risk {
 	var faults []Risk
 	for _, r := range readings {
@@ -53,7 +53,8 @@ func Faults(readings []Reading) []Risk {
 	return Distinct(faults, clockFaults(readings))
 }
 
-// FilesFault returns the warning of a process that lacks files. It is the same for an agent and a gateway in one process.
+// FilesFault returns the warning for a process that is short of file descriptors. An agent and a gateway in the same
+// process get the same warning.
 func (r Reading) FilesFault() Risk {
 	subject := "the gateway or agent on " + r.host()
 	if r.Kind == Server {

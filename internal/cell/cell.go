@@ -76,8 +76,8 @@ func Bool(text []byte) (x float64, ok bool) {
 	return 0, is(text, "false")
 }
 
-// IsName reports whether a text is certainly no number, time or missing value, and has no blanks
-// around it. It is fast, and may return false for such a text.
+// IsName is a fast check that text is not a number, time or missing value, and has no surrounding blanks. It may return
+// false negatives.
 func IsName(text []byte) bool {
 	if len(text) == 0 || text[0]|0x20-'a' >= 26 || text[len(text)-1]-'!' > '~'-'!' {
 		return false
@@ -96,7 +96,7 @@ func IsText(value []byte) bool {
 	return len(value) <= longest && utf8.Valid(value) && bytes.IndexByte(value, 0) < 0
 }
 
-// is reports whether a text is a word in any case. The word begins with a small letter.
+// is reports whether text equals word, ignoring case. word must begin with a lower-case letter.
 func is[T string | []byte](text T, word string) bool {
 	return len(text) == len(word) && text[0]|0x20 == word[0] && bytes.EqualFold([]byte(text), []byte(word))
 }
@@ -133,6 +133,6 @@ func Parents(key string) iter.Seq[string] {
 	}
 }
 
-// LongArray is the length from which on an array of numbers is a vector. The numbers of a
-// shorter one are separate columns.
+// LongArray is the minimum length of a numeric array that counts as a vector. The elements of a shorter array are
+// separate columns.
 const LongArray = 32

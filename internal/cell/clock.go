@@ -2,8 +2,8 @@ package cell
 
 import "strings"
 
-// IsClock reports whether a text is a time of day or a duration, such as 14:30, 2:30:05 PM or 36:00:00. The score 2:1 is none, and
-// neither is 59:30, which probably counts minutes.
+// IsClock reports whether text is a time of day or a duration, such as 14:30, 2:30:05 PM or 36:00:00. It rejects the
+// score 2:1, and 59:30, which probably counts minutes.
 func IsClock(text string) bool {
 	const day = 24 * 60 * 60
 	seconds, ok := clockSeconds(text)

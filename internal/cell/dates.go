@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// DateNotation is how a column of times writes those that are not in ISO 8601. It only settles what a value does not
-// show by itself, so it says nothing about separators, the names of months, or the time of day.
+// DateNotation is the format of a time column's values that are not in ISO 8601. It only resolves ambiguous values, so
+// it does not specify separators, month names or the time of day.
 type DateNotation uint8
 
 // The notations.
@@ -92,7 +92,8 @@ func compactToISO(digits string) (string, bool) {
 // WrittenDate is a date, and perhaps a time of day, whose three fields are still in the order of their text.
 type WrittenDate struct {
 	Fields [3]DateField
-	// Order is the one that the text shows, by a month's name, a mark such as 年, or a first field of four digits. Otherwise it is ISOOnly.
+	// Order is the field order implied by a month name, a mark such as 年, or a four-digit first field. It is ISOOnly if
+	// ambiguous.
 	Order DateNotation
 
 	clock    time.Duration // since midnight

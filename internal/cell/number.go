@@ -20,7 +20,7 @@ const (
 
 var notationNames = [...]string{"1234.5", "1.234,5", "1,234.5", "h:mm:ss"}
 
-// String returns the name of a notation in configurations, which is an example.
+// String returns the notation's name in configurations. The name is a sample value in that notation.
 func (n Notation) String() string { return notationNames[n] }
 
 // NotationNamed returns the notation with a name.
@@ -53,7 +53,7 @@ func (n Notation) Parse(text string) (float64, bool) {
 	}
 }
 
-// MaxExact is the magnitude from which on a float64 may lose digits of an integer.
+// MaxExact is the magnitude at which a float64 may start to lose digits of an integer.
 const MaxExact = 1e15
 
 // maxNumber is the length of the longest text that is read as a number.

@@ -65,7 +65,7 @@ func (s *dateScanner) date(d *WrittenDate) bool {
 		d.Order = DayFirst
 	}
 
-	// Numbers alone need the same mark twice, or lists and amounts would be dates.
+	// All-numeric dates must use the same separator twice; otherwise lists and amounts would parse as dates.
 	named := d.Fields[0].Digits == 0 || d.Fields[1].Digits == 0
 	marked := separators[0] == "/" || separators[0] == "-" || separators[0] == "."
 	return d.Fields[2].Digits > 0 && (named || marked && separators[0] == separators[1])
@@ -78,7 +78,7 @@ func (s *dateScanner) separator() string {
 	return mark
 }
 
-// bracketedWeekday consumes one such as (木).
+// bracketedWeekday consumes a weekday in brackets, such as (木).
 func (s *dateScanner) bracketedWeekday() {
 	ahead := *s
 	ahead.skip(" ")
@@ -149,7 +149,7 @@ func (s *dateScanner) pastHour(mark string) (past time.Duration, ok bool) {
 	return past, minute.Value < 60 && second.Value < 60
 }
 
-// fraction consumes that of a second, if there is one.
+// fraction consumes fractional seconds, if present.
 func (s *dateScanner) fraction() time.Duration {
 	if s.take(".", ",") == "" {
 		return 0
@@ -158,7 +158,7 @@ func (s *dateScanner) fraction() time.Duration {
 	return time.Duration(f.Value) * time.Second / time.Duration(powersOfTen[f.Digits])
 }
 
-// offset consumes one from UTC, if there is one.
+// offset consumes a UTC offset, if present.
 func (s *dateScanner) offset(d *WrittenDate) bool {
 	s.skip(" ")
 	if d.offset = zoneOffsets[strings.ToUpper(s.rest)]; d.offset != "" {
@@ -189,7 +189,7 @@ func (s *dateScanner) offset(d *WrittenDate) bool {
 		seconds = -seconds
 	}
 	d.offset = string(AppendOffset(nil, seconds))
-	if onlyZone.MatchString(s.rest) { // the offset settles what it means
+	if onlyZone.MatchString(s.rest) { // the offset disambiguates the zone name
 		s.rest = ""
 	}
 	return true
@@ -205,7 +205,7 @@ func (s *dateScanner) number() (f DateField) {
 	return f
 }
 
-// name consumes one of some names, or at least three of its first letters. It returns the name's number from 1, or 0.
+// name consumes one of names, or a prefix of at least three letters. It returns the 1-based index of the match, or 0.
 func (s *dateScanner) name(names []string) int {
 	n := 0
 	for n < len(s.rest) && s.rest[n]|0x20-'a' < 26 {
@@ -224,7 +224,7 @@ func (s *dateScanner) name(names []string) int {
 	return 0
 }
 
-// take consumes and returns the first of some texts that follows in any case, or returns "".
+// take consumes and returns the first of texts that matches the input, ignoring case. It returns "" if none matches.
 func (s *dateScanner) take(texts ...string) string {
 	for _, text := range texts {
 		if len(text) <= len(s.rest) && strings.EqualFold(s.rest[:len(text)], text) {
@@ -235,5 +235,5 @@ func (s *dateScanner) take(texts ...string) string {
 	return ""
 }
 
-// skip consumes any number of some characters.
+// skip consumes any run of the given characters.
 func (s *dateScanner) skip(characters string) { s.rest = strings.TrimLeft(s.rest, characters) }

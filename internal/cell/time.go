@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// layouts are those of ISO 8601 with a date. Go accepts a fraction after the seconds in all.
+// layouts are the ISO 8601 layouts that include a date. Go accepts fractional seconds in all of them.
 var layouts = [...]string{
 	"2006-01-02T15:04:05Z07:00", "2006-01-02T15:04:05", time.DateOnly, "2006-01-02T15:04",
 	"2006-01-02T15:04:05Z0700", "2006-01-02T15:04:05Z07", "2006-01-02T15:04Z07:00",

@@ -11,7 +11,7 @@ import (
 // wideInNumbers are the full-width characters that a number can have.
 const wideInNumbers = "０１２３４５６７８９＋－．，（）％"
 
-// wideStart begins each of these in UTF-8.
+// wideStart is the UTF-8 prefix of all characters in wideInNumbers.
 const wideStart = "\xef\xbc"
 
 // Narrow replaces full-width digits, signs, points and commas by those of ASCII. Currencies and units stay as they are.

@@ -55,8 +55,8 @@ func ZoneNamed(name string) (*time.Location, bool) {
 	return zone, true
 }
 
-// Time is like ParseTime for a value of the column. If that has a zone, a time with an offset is
-// converted to it, and a date or a time without an offset is a local time there.
+// Time is like ParseTime for a value of the column. If the column has a zone, a time with an offset is converted to it,
+// and a date or a time without an offset is a local time there.
 func (s *Spelling) Time(text []byte) (time.Time, bool) {
 	t, _, ok := s.TimeOffset(text)
 	return t, ok

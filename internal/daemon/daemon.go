@@ -19,7 +19,7 @@ var ErrPause = errors.New("the server is expected back")
 // ExitError is the error of a process that did not stop gracefully. It has been
 // logged or printed.
 type ExitError struct {
-	Code    int // of the process
+	Code    int // the exit code of the process
 	Message string
 	Err     error // the cause; may be nil
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/errno"
 )
 
-// Addresses to listen on: all of IPv4, and all of both versions.
+// Wildcard listen addresses: IPv4 only, and both IPv4 and IPv6.
 const AllIPv4, All = "0.0.0.0", "::"
 
 // Listen opens a port. The text of its error is for the log, where scripts look
@@ -33,13 +33,13 @@ func Listen(bind string, port int) (net.Listener, error) {
 	return l, nil
 }
 
-// listenAddress returns the arguments of net.Listen for those of Listen.
+// listenAddress converts the arguments of Listen to those of net.Listen.
 func listenAddress(bind string, port int) (network, address string) {
-	network = "tcp" // with which a host name gets an IPv4 address if it has one
+	network = "tcp" // resolves a host name to an IPv4 address if it has one
 	if bind == "" || bind == AllIPv4 {
 		network = "tcp4"
 	} else if bind == All {
-		bind = "" // which also works if the system has no IPv6
+		bind = "" // the empty host also works on systems without IPv6
 	}
 	return network, net.JoinHostPort(bind, fmt.Sprint(port))
 }
@@ -52,14 +52,14 @@ type listenError struct {
 func (e *listenError) Error() string { return "server failed to start: " + e.reason }
 func (e *listenError) Unwrap() error { return e.err }
 
-// CheckPort returns the error that Listen would return. A free port accepts no connection meanwhile, or a script that
-// waits for the port would take the check for the start of the server.
+// CheckPort returns the error that Listen would return. It never accepts connections on a free port, because a script
+// that waits for the port would mistake the check for the server's start.
 func CheckPort(bind string, port int) error {
 	if canBind(bind, port) {
 		return nil
 	}
 
-	l, err := Listen(bind, port) // for its error
+	l, err := Listen(bind, port) // to get the error that Listen reports
 	if err != nil {
 		return err
 	}
@@ -89,7 +89,7 @@ func bindOnly(network, address string, socket syscall.RawConn) error {
 	return cmp.Or(err, failed, errBound)
 }
 
-// sockaddr converts an address for a socket of "tcp4" or "tcp6". Without an IP address, it stands for all of them.
+// sockaddr converts an address for a socket of "tcp4" or "tcp6". Without an IP address, it returns the wildcard address.
 func sockaddr(network string, addr *net.TCPAddr) syscall.Sockaddr {
 	if network == "tcp4" {
 		v4 := &syscall.SockaddrInet4{Port: addr.Port}

@@ -18,7 +18,7 @@ func Text(err error) string {
 	var path *fs.PathError
 	switch {
 	case errors.As(err, &errno):
-		text := errno.Error() // differs by the first letter
+		text := errno.Error() // differs from the C library's text only in the first letter's case
 		return strings.ToUpper(text[:1]) + text[1:]
 	case errors.As(err, &path):
 		return path.Err.Error()

@@ -27,7 +27,7 @@ func Await(path string) {
 	}
 }
 
-// Syncing is told of each file before it is synced. Only tests set it, through package disktest.
+// Syncing is called with each file before it is synced. Only tests set it, through package disktest.
 var Syncing atomic.Pointer[func(f *os.File)]
 
 // Sync makes the content of a file durable. A simulated power failure keeps only what was synced with this function.

@@ -15,7 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// SystemStateDir has the data of the system's service. Only tests change it.
+// SystemStateDir is the state directory of the system service. Only tests change it.
 var SystemStateDir = "/var/lib/jubatus"
 
 // StateDir returns where programs keep their state by default:
@@ -49,7 +49,7 @@ func Replace(path string, content []byte) error {
 	return r.Commit()
 }
 
-// Update is like Replace, but leaves a file that has the content. That also works on a full disk.
+// Update is like Replace, but does not rewrite a file that already has this content, so that case succeeds on a full disk.
 func Update(path string, content []byte) error {
 	if old, err := os.ReadFile(path); err == nil && bytes.Equal(old, content) {
 		return nil
@@ -89,7 +89,7 @@ func newReplacement(f *os.File, path string, mode os.FileMode) (*Replacement, er
 	return r, nil
 }
 
-// Commit atomically replaces the file at the path, and returns when that is on disk.
+// Commit atomically replaces the file at the path, and returns when the change is durable.
 func (r *Replacement) Commit() error {
 	if err := Sync(r.File); err != nil {
 		return err
@@ -147,8 +147,7 @@ func LinkOrCopy(from, to string) error {
 	return out.Commit()
 }
 
-// Space returns the free bytes of the disk with a directory, and its size, which some
-// file systems do not have.
+// Space returns the free and total bytes of the disk that holds dir. Some file systems report no total.
 func Space(dir string) (free, total int64, err error) {
 	var disk unix.Statfs_t
 	if err := unix.Statfs(dir, &disk); err != nil {
@@ -181,7 +180,7 @@ func Map(path string) (content []byte, release func(), err error) {
 	if err != nil {
 		return nil, nil, fmt.Errorf("map %s: %w", path, err)
 	}
-	return content, func() { _ = unix.Munmap(content) }, nil // it only fails for other addresses
+	return content, func() { _ = unix.Munmap(content) }, nil // Munmap fails only for invalid addresses
 }
 
 // ReadPublic is like Read, but only for files that all users of the machine can read.

@@ -8,7 +8,7 @@ import (
 	"syscall"
 )
 
-// This file gives what root writes for a service to the service's user, who could not use it otherwise.
+// When root writes files for a service, the functions in this file make the service's user their owner, so that it can use them.
 
 // Owner is a user and a group.
 type Owner struct{ UID, GID int }
@@ -29,8 +29,8 @@ func owner(info fs.FileInfo) Owner {
 	return Owner{int(s.Uid), int(s.Gid)}
 }
 
-// inherit gives a new file for a path to the owner of the file that it replaces, or else of its directory.
-// It stays root's where owners cannot be changed, as on some network file systems.
+// inherit sets the owner of f to that of the file at path or, failing that, of its directory. Root remains the owner
+// where ownership cannot be changed, as on some network file systems.
 func inherit(f *os.File, path string) {
 	if os.Geteuid() != 0 {
 		return
@@ -61,13 +61,13 @@ func MkdirAll(dir string) error {
 	return err
 }
 
-// Give gives a new directory and its content to the OwnerOf some paths, if they have one.
+// Give recursively changes the owner of a new directory to OwnerOf(like...), if there is such an owner.
 func Give(dir string, like ...string) error {
 	o, ok := OwnerOf(like...)
 	if !ok {
 		return nil
 	}
-	root, err := os.OpenRoot(dir) // so that no link leads out of it
+	root, err := os.OpenRoot(dir) // keeps symbolic links from escaping dir
 	if err != nil {
 		return err
 	}

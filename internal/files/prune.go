@@ -19,7 +19,7 @@ const PruneRule = "until there are two later copies, of which one has at least h
 
 const (
 	latest = 2 // the number of copies that stay regardless of their size
-	factor = 2 // by which an older copy must exceed all later ones
+	factor = 2 // an older copy stays if it is this many times larger than all later ones
 )
 
 // surplus reports which copies may be deleted, given their sizes from the oldest to the latest. Empty or much smaller
@@ -53,10 +53,10 @@ func Prune(paths []string, size func(path string) int64) (err error) {
 	return err
 }
 
-// Copies returns the paths that have a prefix and a suffix, sorted by what is between these. That should be a time.
+// Copies returns the paths with the given prefix and suffix, sorted by the part in between, which should be a timestamp.
 func Copies(prefix, suffix string) (paths []string) {
 	dir, name := filepath.Split(prefix)
-	entries, _ := os.ReadDir(filepath.Clean(dir)) // what cannot be listed stays
+	entries, _ := os.ReadDir(filepath.Clean(dir)) // copies that cannot be listed are kept
 	for _, e := range entries {
 		if strings.HasPrefix(e.Name(), name) && strings.HasSuffix(e.Name(), suffix) {
 			paths = append(paths, dir+e.Name())
@@ -65,8 +65,8 @@ func Copies(prefix, suffix string) (paths []string) {
 	return paths
 }
 
-// EndingWith returns the paths with latest, if it is among them, at the end. A wrong clock may have given it a name that sorts
-// before those of older copies.
+// EndingWith returns paths with latest, if present, moved to the end. A wrong clock may have given it a name that sorts
+// before older copies.
 func EndingWith(paths []string, latest string) []string {
 	i := slices.Index(paths, latest)
 	if i < 0 {

@@ -6,11 +6,11 @@ import (
 	"sync"
 )
 
-// reclaimers has the functions of OnFull, each with its directory.
+// reclaimers holds the functions registered with OnFull, each with its directory.
 var reclaimers sync.Map
 
-// OnFull registers a function that frees some space for the files in a directory by deleting less important ones,
-// and reports whether it has. It is used until cancel is called.
+// OnFull registers free to be called when dir's disk is full. free deletes less important files, and reports whether it
+// freed any space. It stays registered until cancel is called.
 func OnFull(dir string, free func() bool) (cancel func()) {
 	reclaimers.Store(&free, filepath.Clean(dir)+string(filepath.Separator))
 	return func() { reclaimers.Delete(&free) }

@@ -7,14 +7,14 @@ import (
 	"time"
 )
 
-// Set is some new private files in one directory that belong together. None replaces an earlier file before all are on disk.
-// If several processes write the same set, all files are from the last one.
+// Set is a group of new private files in one directory that belong together. None replaces an earlier file before all
+// are on disk. If several processes write the same set, all files are from the last one.
 type Set struct{ staged []stagedFile }
 
 // stagedFile is a replacement that may have no name yet.
 type stagedFile struct {
 	*Replacement
-	link func() error // gives the file its temporary name; nil if it has that
+	link func() error // gives the file its temporary name; nil if it already has one
 }
 
 // Add writes the new content of a path, which may come in several parts.
@@ -63,7 +63,7 @@ func LockSets(dir string) (unlock func()) {
 	return func() { d.Close() }
 }
 
-// stage creates the replacement for a path. If the file system allows it, that has no name, so a killed process leaves nothing.
+// stage creates the replacement for path. Where the file system allows, the file is unnamed, so a killed process leaves nothing.
 func stage(path string) (stagedFile, error) {
 	if err := Writable(path); err != nil {
 		return stagedFile{}, err
@@ -82,7 +82,7 @@ func stage(path string) (stagedFile, error) {
 	return stagedFile{r, link}, err
 }
 
-// store writes the content of the file, and returns when that is on disk.
+// store writes the content of the file and syncs it to disk.
 func (f stagedFile) store(content [][]byte) error {
 	for _, part := range content {
 		if _, err := f.Write(part); err != nil {

@@ -6,8 +6,8 @@ import "fmt"
 // LaterError is the error for data that a later release has written. They are not damaged, so they
 // must be neither repaired nor replaced.
 type LaterError struct {
-	What    string // a file, or a part of one
-	Version uint64 // of its format
+	What    string // the file, or part of a file
+	Version uint64 // the format version found
 	Known   uint64 // the latest version that this program reads
 }
 

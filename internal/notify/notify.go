@@ -17,7 +17,7 @@ type Group struct {
 
 type subscriber struct {
 	key string
-	ch  chan struct{} // capacity 1: notifications that were not received yet are one
+	ch  chan struct{} // capacity 1, so pending notifications coalesce
 }
 
 // Subscribe returns a channel that receives once now, and then whenever its key

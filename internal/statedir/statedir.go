@@ -1,7 +1,8 @@
-// Package statedir has what an agent, its servers on ZooKeeper and jubactl share about the servers' state directories.
+// Package statedir handles the state directories that an agent assigns to its servers on ZooKeeper. Agents, servers and
+// jubactl use it.
 //
-// No user has asked for such a directory. So unlike one of --state, it is used on a best-effort basis: it never keeps
-// a server from starting or learning, and it leaves no record in ZooKeeper that later servers would have to satisfy.
+// Unlike a --state directory, such a directory was not requested by the user, so it is used on a best-effort basis: it never
+// keeps a server from starting or learning, and it leaves no record in ZooKeeper that later servers would have to satisfy.
 package statedir
 
 import (

@@ -28,8 +28,8 @@ const TooOldRemedy = "upgrade the running cluster to " + OldestPeer + " first, o
 // ErrTooOld is the kind of the errors of CheckPeer.
 var ErrTooOld = errors.New("this release, " + Program + ", can only run beside " + OldestPeer + " or later")
 
-// CheckPeer returns an error that says what to do if a release precedes OldestPeer. So does one that is missing.
-// peer names what runs it, such as "the machine NAME".
+// CheckPeer returns an error that says what to do if a release precedes OldestPeer. A missing release counts as too
+// old. peer names what runs it, such as "the machine NAME".
 func CheckPeer(peer, release string) error {
 	if !Before(release, OldestPeer) {
 		return nil
@@ -37,10 +37,10 @@ func CheckPeer(peer, release string) error {
 	return fmt.Errorf("%s runs %s, and %w: %s", peer, cmp.Or(release, "an earlier release"), ErrTooOld, TooOldRemedy)
 }
 
-// Earlier reports whether a version precedes Program. So does one that is missing.
+// Earlier reports whether v precedes Program. A missing version counts as earlier.
 func Earlier(v string) bool { return Before(v, Program) }
 
-// Before reports whether a version precedes a release. So does one that is missing.
+// Before reports whether v precedes release. A missing version counts as earlier.
 func Before(v, release string) bool { return slices.Compare(parts(v), parts(release)) < 0 }
 
 func parts(v string) []int {

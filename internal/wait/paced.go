@@ -13,7 +13,7 @@ const (
 	// silence is the time without any answer after which a call no longer delays the next one. Its server may be frozen.
 	// While other calls are answered, the machine is merely busy, and more calls would only slow them all.
 	silence = 250 * time.Millisecond
-	// shortestTimeout is the duration from which a call that ends is taken to have failed.
+	// shortestTimeout is the duration after which a call that ends is assumed to have timed out.
 	shortestTimeout = time.Second
 )
 
@@ -43,7 +43,7 @@ func (p *PacedCalls) Go(call func()) {
 	})
 }
 
-// release frees the slot of a call when that has ended, or when no call has been answered for a while.
+// release frees a call's slot when the call has ended, or when no call has been answered for a while.
 func (p *PacedCalls) release(ended <-chan struct{}) {
 	defer func() { <-p.slots }()
 	for {

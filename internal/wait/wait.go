@@ -17,7 +17,7 @@ func For[T any](ctx context.Context, ch <-chan T) bool {
 	}
 }
 
-// Sleep reports whether a time has passed before ctx was done.
+// Sleep waits for d, and reports whether d elapsed before ctx was done.
 func Sleep(ctx context.Context, d time.Duration) bool {
 	if d <= 0 { // with Go 1.26, timers that are due at once can crash the race detector under testing/synctest
 		return ctx.Err() == nil
@@ -46,7 +46,7 @@ func Wake(ch chan<- struct{}) {
 // Woken reports whether a notification of Wake was pending, and consumes it. It does not wait.
 func Woken(ch <-chan struct{}) bool { return Closed(ch) }
 
-// Within reports whether a channel has delivered before a time has passed or ctx was done.
+// Within reports whether ch delivers within d and before ctx is done.
 func Within[T any](ctx context.Context, ch <-chan T, d time.Duration) bool {
 	ctx, cancel := context.WithTimeout(ctx, d)
 	defer cancel()

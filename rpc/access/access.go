@@ -24,18 +24,18 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/outcome"
 )
 
-// Settings are those of users. The zero value is an open process.
+// Settings are the user's access options. The zero value configures an open process (one without certificates).
 type Settings struct {
 	Certs *cert.Folder // nil: an open process
 	Plain []Network    // roles of connections without TLS
-	Audit *Audit       // nil: none
+	Audit *Audit       // nil disables auditing
 
 	// VerifyAccount returns an error unless the account behind a connection on loopback is trusted. If it is nil, all
 	// accounts are, and so are the clients of reverse proxies, as in Jubatus 1.1.
 	VerifyAccount func(net.Conn) error
 }
 
-// Policy decides for one server.
+// Policy makes the access decisions for one server.
 type Policy struct {
 	Settings
 	// Role returns the role that a method requires.
@@ -44,8 +44,8 @@ type Policy struct {
 	Query func(method string) bool
 	// Redactor returns the Redactor for a call by the role query, or nil if its result needs none. It must be set if Query is.
 	Redactor func(method string, params []byte) Redactor
-	// Model returns the model that a call concerns, or none if the call may concern others, too.
-	// Callers with a token for some models may make no other calls; if it is nil, none.
+	// Model returns the model that a call concerns, or the zero value if it may concern several. A token that is
+	// limited to certain models permits only calls for those; if Model is nil, it permits no calls.
 	Model func(method string, params []byte) activity.Cluster
 	// Members returns the addresses of the processes in the cluster of an open process,
 	// without ports. It must read them from the coordination service if again is set,
@@ -64,7 +64,7 @@ type Redactor func(result []byte) ([]byte, error)
 
 const (
 	logPeriod  = time.Minute
-	lookPeriod = 5 * time.Second // between two looks at the coordination service for the same address
+	lookPeriod = 5 * time.Second // minimum time between coordination lookups for one address
 	lookLimit  = 2 * time.Second
 )
 
@@ -93,7 +93,7 @@ func (p *Policy) Member(ctx context.Context, addr netip.Addr) bool {
 	if err == nil && slices.Contains(hosts, text) {
 		return true
 	}
-	// It may have registered a moment ago.
+	// The peer may have registered a moment ago, so read the members again.
 	if !p.looked.First(addr, lookPeriod) {
 		return false
 	}
@@ -140,8 +140,8 @@ func (d *Denied) Error() string {
 	return text
 }
 
-// Deny returns the error for a refused call, and records it. For a caller with a token for some
-// models, everything else needs the role node.
+// Deny returns the error for a refused call, and records it. If the caller's token is limited to certain models, calls
+// outside those models need the role node.
 func (p *Policy) Deny(what string, need role.Role, from net.Addr, c cert.Caller, link Link) error {
 	d := &Denied{What: what, Need: need, Have: role.Parse(c.Role)}
 	addr := Addr(from)
@@ -201,7 +201,7 @@ func (p *Policy) logFailure(failed error) {
 	}
 }
 
-// Text returns an address as text, also if there is none.
+// Text formats an address, which may be nil.
 func Text(a net.Addr) string {
 	if a == nil {
 		return ""

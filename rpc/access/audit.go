@@ -57,11 +57,11 @@ func (a *Audit) Close() error {
 type Event struct {
 	Time    time.Time `json:"time"`
 	Peer    string    `json:"peer"` // empty for a command
-	Name    string    `json:"name"` // in the certificate or of the token
+	Name    string    `json:"name"` // the name in the caller's certificate or token
 	Role    string    `json:"role"`
-	Method  string    `json:"method"` // or a command, such as "model delete"
+	Method  string    `json:"method"` // the method, or a command such as "model delete"
 	Allowed bool      `json:"allowed"`
-	Error   string    `json:"error,omitempty"` // of an allowed call, or why it was refused
+	Error   string    `json:"error,omitempty"` // why the call failed or was refused
 	Model   string    `json:"model,omitempty"`
 
 	// Forwarded is set for a call that a proxy has made for a client.

@@ -21,10 +21,10 @@ func (s *Settings) PassesTokens(from netip.Addr) bool {
 const (
 	// TrustedProxyKey is the key in a process's status for the result of Policy.TrustedProxy.
 	TrustedProxyKey = "trusted_proxy"
-	// TrustedProxyRemedy says what to do about such a proxy.
+	// TrustedProxyRemedy says what to do about a reverse proxy that has a role because of its address.
 	TrustedProxyRemedy = "let the proxy send X-Forwarded-For, or connect with TLS; see docs/deploy/README.md"
 
-	// proxyMemory is how long a request of such a proxy is reported.
+	// proxyMemory is how long TrustedProxy reports a reverse proxy's request.
 	proxyMemory = time.Hour
 )
 

@@ -12,7 +12,7 @@
 //
 // The same types work without a server: see package embedded.
 //
-// This package is meant for users. See docs/go.md.
+// See docs/go.md.
 //
 // # Errors
 //
@@ -31,17 +31,14 @@
 // server. A goroutine that needs this while others also make updates needs a Client
 // of its own.
 //
-// A call whose connection fails is repeated for about a second, but only if
-// that cannot do harm: methods that change nothing always, others only if the
-// server certainly has not received the call. Calls have no time limit except
-// their context's.
+// A call whose connection fails is retried for about a second, but only if that cannot do harm: methods that change nothing
+// always, others only if the server certainly has not received the call. Calls have no time limit except their context's.
 //
 // # Several gateways
 //
-// With the addresses of several gateways of one cluster, a Client spreads its
-// queries and concurrent updates over them, avoids those that fail or hang, and uses
-// them again when they return. A query then always moves to another gateway, and an
-// update if it was certainly not executed.
+// With the addresses of several gateways of one cluster, a Client spreads its queries and concurrent updates over them,
+// avoids those that fail or hang, and uses them again when they recover. A query then always moves to another gateway,
+// and an update if it was certainly not executed.
 package client
 
 import (
@@ -58,15 +55,13 @@ import (
 // Client calls servers of any type.
 type Client struct {
 	transport Transport
-	encoders  sync.Pool // of *encoder
+	encoders  sync.Pool // holds *encoder values
 }
 
 // Transport executes calls.
 type Transport interface {
-	// Call calls a method with its encoded arguments, an array that begins with
-	// the cluster's name, and returns the encoded result. It must not keep
-	// params, and the caller owns the result. A call that is repeatable may be
-	// executed twice.
+	// Call calls a method with its encoded arguments, an array that begins with the cluster's name, and returns the
+	// encoded result. It must not keep params, and the caller owns the result. A retryable call may be executed twice.
 	Call(ctx context.Context, method string, params []byte, retryable bool) (result []byte, err error)
 	// Close ends all calls.
 	Close()
@@ -86,7 +81,7 @@ func (c *Client) Transport() Transport { return c.transport }
 // Close closes the connections. Calls fail from then on.
 func (c *Client) Close() { c.transport.Close() }
 
-// retry determines when a failed call may be repeated.
+// retry determines when a failed call may be retried.
 type retry bool
 
 const (

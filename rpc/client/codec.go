@@ -7,7 +7,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// encoder encodes arguments. After an error the rest does not matter.
+// encoder encodes arguments. After an error, its output is meaningless.
 type encoder struct {
 	b       []byte
 	err     error
@@ -52,7 +52,7 @@ func newDecoder(b []byte) decoder {
 
 func (d *decoder) integer() int { return int(d.Int64()) }
 
-// allocated bounds what is allocated before the elements have been read.
+// allocated is the maximum number of elements to preallocate before reading them.
 const allocated = 1024
 
 // decodeList returns a list that is not nil, so that it is [] in JSON.

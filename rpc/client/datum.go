@@ -43,7 +43,7 @@ type flattener struct {
 	values datum.Encoder
 	name   []byte
 	digits []byte
-	keys   []string // of the maps around the value, sorted
+	keys   []string // the sorted keys of the enclosing maps
 	depth  int
 }
 
@@ -107,7 +107,7 @@ func (f *flattener) value(v any) error {
 	return nil
 }
 
-// derived is value for types of which there are any number.
+// derived is like value, but uses reflection to handle arbitrary types.
 func (f *flattener) derived(v reflect.Value) error {
 	switch {
 	case v.Kind() == reflect.String:
@@ -212,7 +212,7 @@ func (d *decoder) datum() Datum {
 	return v
 }
 
-// add adds another value of that name.
+// add adds a value under key, keeping any values that key already has.
 func (d Datum) add(key []byte, value any) {
 	name := string(key)
 	switch old := d[name].(type) {

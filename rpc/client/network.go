@@ -12,8 +12,8 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/outcome"
 )
 
-// expire is how long a connection without calls is kept: less than servers do,
-// so that they do not close one on which a call is being sent.
+// expire is how long an idle connection is kept. It is shorter than the servers' idle timeout, so that a server does
+// not close a connection while a call is being sent.
 const expire = 5 * time.Second
 
 // pauses are the times between the attempts of a call.
@@ -92,7 +92,7 @@ func worthRetrying(err error, retryable bool) bool {
 	return outcome.Of(err).Retryable(retryable)
 }
 
-// Explain adds to an error what its text lacks.
+// Explain adds context that is missing from the text of err.
 func (n *network) Explain(err error) error {
 	var lost *rpc.CallError
 	switch {

@@ -26,8 +26,7 @@ func (e *Encoder) Reset() {
 	}
 }
 
-// AddString adds a string value to e. It is a function because methods cannot
-// have type parameters.
+// AddString adds a string value to e.
 func AddString[T string | []byte](e *Encoder, key []byte, value T) {
 	e.strings.add(key)
 	e.strings.b = mpack.AppendRaw(e.strings.b, value)

@@ -12,7 +12,7 @@ import (
 // LeastLongID is the smallest magnitude of a long integer.
 const LeastLongID = 1e15
 
-// AppendLongID appends the number x, which was written as text. A long integer of up to 64 bits stays one.
+// AppendLongID appends the number x, which was written as text. A long integer that fits in 64 bits is encoded as an integer.
 func AppendLongID(b []byte, x float64, text []byte) []byte {
 	if x >= LeastLongID {
 		if n, err := strconv.ParseUint(string(text), 10, 64); err == nil {

@@ -20,10 +20,10 @@ type cursor struct {
 	text  []byte
 	pos   int
 	out   []byte
-	depth int // of containers around pos
+	depth int // number of containers that enclose pos
 
-	values datum.Encoder // of the datum at pos
-	key    []byte        // of the value at pos in it
+	values datum.Encoder // the values of the datum at pos
+	key    []byte        // the key of the value at pos within the datum
 
 	strs, nums []byte // the encoded pairs of a flat datum
 	general    bool   // whether flat data are converted like all others, for tests
@@ -32,11 +32,11 @@ type cursor struct {
 	reserved int // the size of out and values for which reserve has been called
 }
 
-// settings are those of a conversion.
+// settings are the options of a conversion.
 type settings struct {
 	reserve func(n int) error // nil if memory is not limited
-	// integers is whether these can stand for strings. A client that tries the methods of several services
-	// must not allow that: it tells a regression's train from a classifier's by the number.
+	// integers is whether integers are accepted for strings. A client that tries the methods of several services must
+	// not set it, because a numeric label is what distinguishes a regression's train from a classifier's.
 	integers bool
 }
 
@@ -84,7 +84,7 @@ func uncheckedCursor(out, text []byte) *cursor {
 
 var cursors = sync.Pool{New: func() any { return new(cursor) }}
 
-// release keeps the memory of a cursor for another one, unless that may be much.
+// release returns the cursor to the pool, unless its buffers may be large.
 func (c *cursor) release() {
 	if len(c.out) <= reserveStep<<2 && c.values.Len() == 0 {
 		c.text, c.out, c.reserve = nil, nil, nil

@@ -117,7 +117,7 @@ func (c *cursor) pairLists(t *service.Type) error {
 	start, n := len(c.out), 0
 	for c.more() {
 		if n == len(partTypes) {
-			c.skip() // as on the wire
+			c.skip() // surplus elements are ignored, as on the wire
 			continue
 		}
 		if c.next() == '{' && n == 0 {

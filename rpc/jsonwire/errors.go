@@ -34,7 +34,7 @@ func (e *Error) Error() string {
 	return s
 }
 
-// position returns the line and the column of the offset, both from 1.
+// position returns the 1-based line and column of the offset.
 func (e *Error) position() (line, column int) {
 	before := e.text[:min(e.Offset, len(e.text))]
 	return 1 + bytes.Count(before, []byte("\n")), len(before) - bytes.LastIndexByte(before, '\n')
@@ -64,7 +64,7 @@ func (c *cursor) mismatch(t *service.Type) error {
 	return c.fail(fmt.Sprintf("got %s instead of %s", got, t))
 }
 
-// within adds where in its container an error is.
+// within adds the position within a container to the path of err.
 func within(err error, format string, args ...any) error {
 	if e, ok := err.(*Error); ok {
 		e.Path = fmt.Sprintf(format, args...) + e.Path

@@ -307,7 +307,7 @@ func appendEmpty(b []byte, t *service.Type) []byte {
 	if t.Kind == service.Map {
 		return mpack.AppendMapHeader(b, 0)
 	}
-	fields := t.Fields() // none of a list
+	fields := t.Fields() // empty for a list
 	b = mpack.AppendArrayHeader(b, len(fields))
 	for i := range fields {
 		b = appendEmpty(b, fields[i].Type)

@@ -122,7 +122,7 @@ func (r *Reader) size(n int) (uint64, error) {
 // ArrayHeader reads the header of an array and returns its number of elements,
 // which never exceeds the number of unread bytes.
 func (r *Reader) ArrayHeader() (int, error) {
-	// Here and below, check the most common encoding first.
+	// Fast path: check the most common encoding first.
 	if r.i < len(r.b) && r.b[r.i]&0xf0 == 0x90 {
 		if n := int(r.b[r.i] & 0x0f); n < len(r.b)-r.i {
 			r.i++

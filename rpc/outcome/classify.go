@@ -27,7 +27,7 @@ type remote interface {
 
 // Of returns the kind of an error that is not nil. Only the texts of servers are interpreted.
 func Of(err error) *Kind {
-	// Package rpc marks its errors with these. If several errors are joined, doubt takes precedence.
+	// Package rpc marks its errors with these kinds. In a joined error, Unanswered takes precedence.
 	for _, k := range []*Kind{Unanswered, Untrusted, Unsent, BadArgument} {
 		if errors.Is(err, k) {
 			return k

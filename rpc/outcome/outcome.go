@@ -47,11 +47,11 @@ const (
 	ExitNoAnswer = 3 // the server did not answer, or the call may have been executed
 )
 
-// Class is what follows from an error. Several kinds can have the same one.
+// Class describes how to handle and report an error. Several kinds can share a class.
 type Class struct {
 	Effect Effect
 	Retry  Retry
-	Status int    // of HTTP
+	Status int    // HTTP status code
 	Code   string // in the body of an HTTP error
 	Exit   int
 }
@@ -65,7 +65,7 @@ func (c Class) Retryable(idempotent bool) bool {
 	return c.Transient() && (c.Effect == NoEffect || idempotent)
 }
 
-// Kind is a row of the table, and an error with the row's text. If that has verbs, producers use With.
+// Kind is a row of the table, and an error with the row's text. If the text has format verbs, producers use With.
 type Kind struct {
 	Class
 	text    string

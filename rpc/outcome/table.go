@@ -84,7 +84,7 @@ var (
 	_ = define(lost, "No route to host")
 	_ = define(lost, "Network is unreachable")
 
-	// No such call will succeed.
+	// Retrying these calls never helps.
 	Denied         = define(forbidden, DeniedText)
 	NoMethod       = define(unknownMethod, "no method error")
 	ProxyNoMethod  = define(unknownMethod, "jubatus::server::common::mprpc::rpc_method_not_found")

@@ -1,8 +1,7 @@
 // Package python has the Python client, in the folder jubatus. Its services
 // are generated from the tables of package rpc/service.
 //
-// The Python client is meant for users; see docs/python.md. This Go package only embeds its
-// files for servers, and is not meant for other programs.
+// This Go package embeds the client's files for servers. See docs/python.md.
 package python
 
 import (

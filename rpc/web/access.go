@@ -23,10 +23,10 @@ var unguarded = map[string]bool{"/healthz": true, "/readyz": true}
 // callerKey is the key of the caller in the context of a request.
 type callerKey struct{}
 
-// caller returns who makes a request.
+// caller returns the caller that made the request.
 func caller(r *http.Request) cert.Caller { return r.Context().Value(callerKey{}).(cert.Caller) }
 
-// identify only passes on requests of callers who may read their path.
+// identify is middleware that identifies the caller, and refuses the request if the caller may not read its path.
 func (s *site) identify(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		c, err := s.server.Caller(r.Context(), secret(r))
@@ -131,8 +131,8 @@ func unauthorized(w http.ResponseWriter, err error) error {
 func inPath(r *http.Request) (typ, name string)  { return r.PathValue("type"), r.PathValue("name") }
 func inQuery(r *http.Request) (typ, name string) { return r.FormValue("type"), r.FormValue("name") }
 
-// forModel only passes on requests for a model of the caller's token. Whether another model exists makes
-// no difference. named is nil for a route that reveals nothing about any model.
+// forModel is middleware that refuses requests for models that the caller's token does not cover, whether or not they
+// exist. named is nil for a route that reveals nothing about any model.
 func (s *site) forModel(next http.HandlerFunc, named func(*http.Request) (typ, name string)) http.HandlerFunc {
 	if named == nil {
 		return next
@@ -162,11 +162,11 @@ func (s *site) modelName(ctx context.Context) string {
 	if s.Name == "" || s.Overview == nil {
 		return s.Name
 	}
-	own, _ := s.Overview.Choose(ctx, "", "") // a server always knows its own
+	own, _ := s.Overview.Choose(ctx, "", "") // a server always knows its own cluster
 	return cmp.Or(own.Name, s.Name)
 }
 
-// notForModels refuses a request with a token for some models.
+// notForModels refuses a request whose token is limited to certain models.
 func (s *site) notForModels(w http.ResponseWriter, r *http.Request) {
 	fail(w, explain(s.permit(w, r, r.URL.Path, role.Node), ""))
 }

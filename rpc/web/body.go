@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	maxBody   = 32 << 20               // of one request
+	maxBody   = 32 << 20               // maximum size of a request body
 	maxParams = rpc.MaxRequest - 1<<17 // leaves room for the method, and for what is converted after the last reservation
 	minBuffer = 4 << 10                // does not count against the budget
 )
@@ -30,16 +30,16 @@ var errExpanded = fmt.Errorf("%w: its values and their keys may have %s, which i
 type body struct {
 	*input
 	content   io.Reader // input, decompressed
-	length    int64     // that the client declares; -1: none
+	length    int64     // declared by the client; -1 if unknown
 	ctx       context.Context
 	reading   atomic.Bool
 	text      []byte
-	buffer    buffer // of text, and later of what is made of it
-	converted int    // about how many bytes have been made of text
-	refused   bool   // before it had arrived completely
+	buffer    buffer // backs text, and later the data converted from it
+	converted int    // approximate size of the data converted from text
+	refused   bool   // whether it was refused before it had arrived completely
 
-	memory *budget.Account // has text, and later what is made of it
-	held   int             // of memory
+	memory *budget.Account // accounts for text, and later for the converted data
+	held   int             // bytes counted in memory
 }
 
 // newBody returns the body of a request. Its memory must be closed after the response has
@@ -77,7 +77,7 @@ func (b *body) read() error {
 		switch {
 		case errors.Is(err, io.EOF):
 			return nil
-		case b.memory.Refused(): // again
+		case b.memory.Refused(): // refused again
 		case err != nil:
 			return &callError{status: http.StatusBadRequest, Code: "incomplete",
 				Message: "the request has not arrived completely, or is damaged: " + err.Error()}
@@ -85,7 +85,7 @@ func (b *body) read() error {
 	}
 }
 
-// grow makes room for more.
+// grow enlarges the buffer for the body's text.
 func (b *body) grow() error {
 	size := max(minBuffer, 2*cap(b.text))
 	if b.length >= int64(cap(b.text)) {
@@ -112,7 +112,7 @@ func (b *body) replace(by buffer) {
 	b.buffer = by
 }
 
-// reserve acquires n more bytes for what is made of the text, which has grown by half as many.
+// reserve acquires n more bytes for the converted data, which has grown by n/2 bytes.
 func (b *body) reserve(n int) error {
 	if b.converted += n / 2; b.converted > maxParams {
 		return errExpanded
@@ -148,7 +148,7 @@ func copyOf(e *callError) error {
 
 // limitWriting limits the time in which a client must receive n bytes.
 func limitWriting(w http.ResponseWriter, n int) {
-	// If that fails, the response can still be sent.
+	// If the deadline cannot be set, the response can still be sent.
 	http.NewResponseController(w).SetWriteDeadline(time.Now().Add(rpc.Allowance(n))) //nolint:errcheck
 }
 

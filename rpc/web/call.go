@@ -18,7 +18,7 @@ import (
 type target struct {
 	*service.Method
 	cluster string
-	named   bool // the cluster's name is the first argument
+	named   bool // whether the cluster's name is the first argument
 }
 
 // appendHead appends the beginning of a call's params; the arguments follow.

@@ -9,7 +9,7 @@ import (
 	cluster "github.com/jubatus/jubatus-go/rpc/web/overview"
 )
 
-// eventPause is how long a client may not read the stream of views.
+// eventPause is how long a client may stall the stream of views before it is disconnected.
 const eventPause = 10 * time.Second
 
 // cluster sends a view of the whole cluster: as an event every second if the client

@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// fresh is how long the evaluation of a cluster is not asked for again.
+	// fresh is how long a cluster's evaluation is cached.
 	fresh = time.Second
 	// evaluationLimit is how long the servers have to answer.
 	evaluationLimit = 5 * time.Second
@@ -69,7 +69,7 @@ func (s *site) latestEvaluation(ctx context.Context, of activity.Cluster, redact
 	return cache.get(of, func() ([]byte, error) { return s.evaluate(ctx, of, redacted) })
 }
 
-// get returns the evaluation of a cluster, which it makes again if it is not fresh.
+// get returns the cached evaluation of a cluster, or calls evaluate if the cached one is stale.
 func (e *evaluations) get(of activity.Cluster, evaluate func() ([]byte, error)) ([]byte, error) {
 	e.mu.Lock()
 	one := e.all[of]

@@ -13,7 +13,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/access/role"
 )
 
-// forwardingHeaders are those that reverse proxies add.
+// forwardingHeaders are the headers that reverse proxies add.
 var forwardingHeaders = []string{"Forwarded", "Via", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto", "X-Real-Ip"}
 
 var errForwarded = errors.New(access.Prefix + "a request that a reverse proxy has forwarded needs a token")
@@ -25,8 +25,8 @@ func marked(r *http.Request) bool {
 	return slices.ContainsFunc(forwardingHeaders, func(name string) bool { return r.Header[name] != nil })
 }
 
-// forwarded reports whether only its token counts for a request, because a reverse proxy has made it. A proxy at an address
-// that may not pass on tokens has no role anyway, unless it connects with TLS, which treats its requests like any others.
+// forwarded reports whether a request came through a reverse proxy, so that only its token determines its role. A proxy at an
+// address that may not pass on tokens has no role anyway, unless it connects with TLS, which treats its requests like any others.
 func (s *site) forwarded(r *http.Request) bool {
 	policy := s.server.Access()
 	if policy == nil || !policy.DistrustsProxies() || !marked(r) {
@@ -35,7 +35,7 @@ func (s *site) forwarded(r *http.Request) bool {
 	return policy.Certs == nil || policy.PassesTokens(remoteAddr(r))
 }
 
-// forwardedCaller returns who makes a forwarded request, or an error unless it has a valid token.
+// forwardedCaller returns the caller of a forwarded request, or an error unless it has a valid token.
 func (s *site) forwardedCaller(w http.ResponseWriter, r *http.Request) (cert.Caller, error) {
 	certs := s.server.Certs()
 	if certs == nil {

@@ -35,8 +35,7 @@ func newGuard(s Settings, addr string, exposed func(*http.Request) bool) *guard 
 	return g
 }
 
-// trust returns a protection that accepts these origins, and an error for those
-// that are not valid.
+// trust returns a protection that accepts the given origins, and an error for any invalid ones.
 func trust(origins []string) (*http.CrossOriginProtection, error) {
 	p := http.NewCrossOriginProtection()
 	var failures []error
@@ -52,7 +51,7 @@ func trust(origins []string) (*http.CrossOriginProtection, error) {
 // often use names that this machine does not know, such as those of containers and services.
 var anyHost = map[string]bool{"/metrics": true, "/healthz": true, "/readyz": true}
 
-// protect only passes on requests that pages of other sites cannot make.
+// protect is middleware that rejects cross-site requests.
 func (g *guard) protect(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header()["X-Content-Type-Options"] = noSniff

@@ -35,7 +35,7 @@ type overview struct {
 	Structs map[string][]fieldInfo `json:"structs"`
 	See     []string               `json:"see"`
 
-	Models []activity.Cluster `json:"models,omitzero"` // of a gateway
+	Models []activity.Cluster `json:"models,omitzero"` // the models that a gateway serves
 
 	// Redacted is set for a caller with the role query, which gets no values of rows.
 	Redacted bool `json:"redacted,omitempty"`

@@ -23,7 +23,7 @@ type input struct {
 	w    http.ResponseWriter
 	ctrl *http.ResponseController
 
-	mu     sync.Mutex // guards what follows
+	mu     sync.Mutex // guards the following fields
 	ended  bool       // nothing more is read
 	failed bool       // a read has failed or was interrupted
 }

@@ -11,7 +11,7 @@ import (
 // browsers may send even a POST again, without telling the page.
 const intentHeader = "X-Jubatus-Intent"
 
-// keptIntents is enough, because a browser repeats a request at once.
+// keptIntents is the number of intents remembered. Few are needed, because a browser resends a request immediately.
 const keptIntents = 1024
 
 // intents remembers the latest values of intentHeader. The zero value is ready to use.
@@ -22,7 +22,8 @@ type intents struct {
 
 var intentSeed = maphash.MakeSeed()
 
-// admit returns an error if it has admitted an intent before. The empty one is that of all other clients.
+// admit returns an error if intent was admitted before. Clients other than the web page send an empty intent, which
+// always passes.
 func (i *intents) admit(intent string) error {
 	if intent == "" {
 		return nil

@@ -154,7 +154,7 @@ func addStructs(schemas object, t *service.Type, inResult bool) {
 	}
 }
 
-// members describes an object with some fields, and with more that it may lack.
+// members returns the schema of an object that has fields, and optionally the fields in more.
 func members(fields []service.Field, more ...service.Field) object {
 	properties, required := object{}, []string{}
 	for i, f := range slices.Concat(fields, more) {

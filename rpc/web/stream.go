@@ -20,12 +20,12 @@ const (
 	// window is how many calls of a stream are sent before their results arrive. Half of them share a sync of the
 	// journal, while the server executes the other half.
 	window = 256
-	// lineBuffer is for the lines that arrive, and maxLine is the largest size of one.
+	// lineBuffer is the size of the read buffer, and maxLine the maximum size of a line.
 	lineBuffer = 64 << 10
 	maxLine    = 1 << 20
 	// maxPipelined is the size of params above which a line is executed by itself. A connection would need several copies of them.
 	maxPipelined = 1 << 20
-	// maxAnswers is the size of results from which on they do not wait for more.
+	// maxAnswers is the size at which buffered results are flushed.
 	maxAnswers = 64 << 10
 	// pause is how long a client may leave results unread.
 	pause = 5 * time.Minute
@@ -48,7 +48,7 @@ type stream struct {
 	execute    func(ctx context.Context, params []byte) ([]byte, error) // makes a call without the pool
 
 	lines   *budget.Account // has the memory for lines
-	reading atomic.Bool     // one
+	reading atomic.Bool     // whether a line is being read
 	results *budget.Budget
 }
 
@@ -59,7 +59,7 @@ type sentLine struct {
 
 	// A large line has params instead of a call. It is executed when all earlier ones have been answered.
 	params   []byte
-	executed chan struct{} // is closed then
+	executed chan struct{} // closed when the large line has been executed
 }
 
 func (s *site) stream(w http.ResponseWriter, r *http.Request, t target, compressed bool) {
@@ -103,7 +103,7 @@ func (s *site) stream(w http.ResponseWriter, r *http.Request, t target, compress
 		st.interrupt() // the sender may be waiting for a line
 	}
 	<-done
-	for l := range st.sent { // unless the client has disconnected, there are none
+	for l := range st.sent { // empty unless the client has disconnected
 		l.drop(ctx)
 	}
 	if ended, failed := st.state(); !ended && !failed { // a line was refused
@@ -165,7 +165,7 @@ func (s *stream) start(ctx context.Context, line []byte) bool {
 	})
 	if err != nil {
 		release()
-		return s.queue(ctx, sentLine{err: explain(err, s.Name)}) // now, because it refers to the line, whose buffer is reused
+		return s.queue(ctx, sentLine{err: explain(err, s.Name)}) // explain now: err refers to the reused line buffer
 	}
 
 	if params = s.appendTail(params); len(params) > maxPipelined {
@@ -178,7 +178,7 @@ func (s *stream) start(ctx context.Context, line []byte) bool {
 	return s.queue(ctx, sentLine{call: call, err: err})
 }
 
-// await is queue for a large line. It returns when that has been executed.
+// await is like queue for a large line, and returns when the line has been executed.
 func (s *stream) await(ctx context.Context, l sentLine) bool {
 	if !s.queue(ctx, l) {
 		return false
@@ -258,7 +258,7 @@ func (s *stream) answer(ctx context.Context, l sentLine) ([]byte, error) {
 	return text, err
 }
 
-// result waits for that of a line, in MessagePack.
+// result waits for the result of a line, and returns it as MessagePack.
 func (s *stream) result(ctx context.Context, l sentLine) ([]byte, error) {
 	switch {
 	case l.err != nil:

@@ -7,7 +7,7 @@ import (
 
 // This file reads what users type into the web page, so that the page needs no parser of its own for numbers and dates.
 
-// maxTyped limits the bytes of such a request.
+// maxTyped is the maximum size in bytes of a request with typed values.
 const maxTyped = 4 << 20
 
 // typedValue is what a user has typed into a field of the page.
@@ -16,7 +16,7 @@ type typedValue struct {
 	Text   string          `json:"text"`
 }
 
-// dropped answers for each of some values whether a model would not read it as its column's kind.
+// dropped handles a request that asks, for each typed value, whether a model would drop it as invalid for its column.
 func (s *site) dropped(w http.ResponseWriter, r *http.Request) {
 	var values []typedValue
 	if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxTyped)).Decode(&values); err != nil {
@@ -38,10 +38,10 @@ func (s *site) dropped(w http.ResponseWriter, r *http.Request) {
 	reply(w, http.StatusOK, text)
 }
 
-// targetNumber answers which number a text is as the target of a regression with some columns.
+// targetNumber handles a request to parse a text as the target of a regression with the given columns.
 func (s *site) targetNumber(w http.ResponseWriter, r *http.Request) {
 	var typed struct {
-		Columns []json.RawMessage `json:"columns"` // their declarations
+		Columns []json.RawMessage `json:"columns"` // the columns' declarations
 		Text    string            `json:"text"`
 	}
 	if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxTyped)).Decode(&typed); err != nil {

@@ -40,11 +40,11 @@ import (
 	cluster "github.com/jubatus/jubatus-go/rpc/web/overview"
 )
 
-// Settings are the options of users for HTTP. The zero value works.
+// Settings are the user's HTTP options. The zero value works.
 type Settings struct {
 	Off     bool     // the port answers RPC only
 	Hosts   []string // further names of this machine
-	Origins []string // of web pages that may make calls, such as https://example.com
+	Origins []string // web origins that may make calls, such as https://example.com
 
 	// Profiles lets administrators take profiles of the process with "go tool pprof".
 	Profiles bool
@@ -62,15 +62,15 @@ type Options struct {
 	Service *service.Service // nil: no methods can be called
 	Engines service.EngineRules
 	Proxy   bool             // calls have to name a cluster
-	Models  *catalog.Catalog // of a gateway, which is a proxy without a Service
-	Name    string           // of the server's own cluster; may be empty
+	Models  *catalog.Catalog // set for a gateway, which is a proxy without a Service
+	Name    string           // the name of the server's cluster; may be empty
 
 	Program string
 	Version string
-	Addr    string // of the process, maybe a name
+	Addr    string // the process's address; may have a host name
 
-	Collectors []prometheus.Collector                                // of the process's own metrics
-	Processes  func(ctx context.Context) ([]activity.Process, error) // returns all that Prometheus should ask; nil: unknown
+	Collectors []prometheus.Collector                                // collect the process's own metrics
+	Processes  func(ctx context.Context) ([]activity.Process, error) // lists the scrape targets; nil if unknown
 	Overview   *cluster.Reporter                                     // shows the cluster
 
 	Ready func() error // returns why calls should be sent elsewhere; nil: always ready
@@ -104,7 +104,7 @@ func Attach(s *rpc.Server, o Options) {
 		Handler:           newGuard(o.Settings, o.Addr, w.trustedByAddress).protect(w.identify(w.routes())),
 		ReadHeaderTimeout: headerTime,
 		ReadTimeout:       headerTime + rpc.Allowance(0), // calls set their own deadlines
-		WriteTimeout:      rpc.Allowance(0),              // likewise
+		WriteTimeout:      rpc.Allowance(0),              // calls set their own deadlines
 		IdleTimeout:       idleTime,
 		MaxHeaderBytes:    maxHeader,
 		ErrorLog:          slog.NewLogLogger(o.Log.Handler(), slog.LevelDebug),
@@ -125,7 +125,7 @@ type site struct {
 	intents     intents
 }
 
-// routes returns the handler of all paths. A token for some models opens only those of limited.
+// routes returns the handler of all paths. A token that is limited to certain models opens only the routes in limited.
 func (s *site) routes() http.Handler {
 	mux, limited := http.NewServeMux(), http.NewServeMux()
 	both := func(pattern string, h http.HandlerFunc, model func(*http.Request) (typ, name string)) {

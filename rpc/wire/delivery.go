@@ -19,7 +19,7 @@ func (r Delivery) Append(b []byte) []byte {
 	return mpack.AppendUint(mpack.AppendRaw(b, r.Source), r.Offset)
 }
 
-// ReadDelivery returns the record in the first of some surplus arguments. Clients may send anything there, which names none.
+// ReadDelivery returns the record named by the first surplus argument. Clients may send anything there; other values yield zero.
 func ReadDelivery(args mpack.Reader) Delivery {
 	if args.Len() == 0 {
 		return Delivery{}

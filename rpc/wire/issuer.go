@@ -10,7 +10,7 @@ import "strings"
 // the names of both clusters.
 const MethodHandOver = "hand_over_predictions"
 
-// Issuer is the issuer of an id.
+// Issuer identifies the server that issued an id.
 type Issuer struct {
 	Address string // at the time of issue, such as 10.0.0.1_9199
 	Member  string // its id in the roster; empty unless it has a state directory in a cluster
@@ -24,7 +24,7 @@ func (s Issuer) ID(key string) string {
 	return s.Address + "-" + s.Member + "." + key
 }
 
-// IssuerOf returns the issuer of an id, or false if that names none.
+// IssuerOf returns the server that issued id, or false if id does not name one.
 func IssuerOf(id string) (s Issuer, ok bool) {
 	i := strings.LastIndexByte(id, '-')
 	if i <= 0 {
@@ -37,7 +37,7 @@ func IssuerOf(id string) (s Issuer, ok bool) {
 	return s, true
 }
 
-// PredictionKeyLength is that of the keys which servers make.
+// PredictionKeyLength is the length of the keys that servers generate.
 const PredictionKeyLength = 32
 
 // PredictionKey returns the key of an id.

@@ -7,7 +7,7 @@ import "github.com/jubatus/jubatus-go/rpc/mpack"
 
 // Scoring is the content of the argument.
 type Scoring struct {
-	Alone     bool    // for a query: the datum does not follow the learned ones
+	Alone     bool    // for a query: score the datum alone, not as the successor of the learned data
 	Forwarded bool    // for a query: another server has sent it, so it is not forwarded again
 	Since     float64 // for add on a standalone server: data before this time, in Unix seconds, may have been left out
 	Threshold float64 // for explain: a score from which the caller needs reasons, or 0

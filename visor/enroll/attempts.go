@@ -8,7 +8,7 @@ import (
 const (
 	// attemptPeriod is how long failed attempts count.
 	attemptPeriod = time.Minute
-	// maxAttempts is how many attempts of an address may fail in this time.
+	// maxAttempts is how many attempts from one address may fail within attemptPeriod.
 	maxAttempts = 10
 	// maxAddresses is the number of addresses that are remembered. If there are more,
 	// no machine can join until the period ends.

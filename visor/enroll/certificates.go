@@ -78,8 +78,8 @@ func recordRenewal(ctx context.Context, c coord.Coordinator, name string, renewe
 	return err
 }
 
-// recordedAddress returns the address of the node with a name, or "". Its connections come from another one
-// if it is a host name or is translated.
+// recordedAddress returns the recorded address of the named node, or "". The node's connections come from a different
+// address if the recorded one is a host name or behind NAT.
 func recordedAddress(ctx context.Context, c coord.Coordinator, name string) string {
 	var entry issued.Certificate
 	if node, err := c.Get(ctx, certificatesPath+"/"+name); err != nil || json.Unmarshal(node.Data, &entry) != nil {
@@ -112,7 +112,7 @@ func validName(name string) bool {
 	return coord.ValidName(name) && len(name) <= maxHost && !strings.ContainsAny(name, " ")
 }
 
-// IssueClient writes a folder with the certificate of a caller that is no node.
+// IssueClient writes a folder with the certificate of a caller that is not a node.
 func IssueClient(ctx context.Context, c coord.Coordinator, certs *cert.Folder, dir, name string, r role.Role, lifetime time.Duration) error {
 	request, key, err := cert.NewRequest()
 	if err != nil {

@@ -29,12 +29,12 @@ import (
 // Directories of the tree.
 const (
 	accessPath       = coord.Root + "/access"
-	certificatesPath = cert.CertificatesPath // by name, with an issued.Certificate each
+	certificatesPath = cert.CertificatesPath // holds an issued.Certificate for each name
 	invitationsPath  = cert.InvitationsPath
 	authoritiesPath  = accessPath + "/authorities"    // agents that have the authority's key
 	revokedPath      = issued.RevokedPath             // names of removed nodes
-	tokensPath       = accessPath + "/tokens"         // by name, with a line of the file cert.TokensFile each
-	removedPath      = accessPath + "/removed_tokens" // their hashes
+	tokensPath       = accessPath + "/tokens"         // holds a line of cert.TokensFile for each token name
+	removedPath      = accessPath + "/removed_tokens" // holds the hashes of removed tokens
 )
 
 // callLimit is the timeout of a call to another agent.
@@ -42,21 +42,20 @@ const callLimit = 10 * time.Second
 
 // Options configure a Service.
 type Options struct {
-	Certs *cert.Folder // of this machine
+	Certs *cert.Folder // this machine's certificate folder
 	Self  coord.Identity
 
 	// Hosts are further names or addresses for the machine's certificate.
 	Hosts []string
-	// Secret lets any number of machines join that know it, see SharedInvitation. It may be empty.
+	// Secret, if not empty, lets any machine that knows it join; see SharedInvitation.
 	Secret string
 
 	// Slot is this machine's address in the cluster's ensemble, host:port. While it
 	// is one of the members', the machine keeps the authority's key.
 	Slot string
-	// Keys are the nodes with the members' addresses. Changes of all of them are
-	// seen by a watch of the first.
+	// Keys are the coordination nodes that hold the members' addresses. A watch on the first one sees changes to all.
 	Keys []string
-	// Members is called with these addresses when they may have changed.
+	// Members is called with the addresses of the ensemble's members when they may have changed.
 	Members func(slots []string) error
 
 	// Lifetime is how long the certificates of nodes are valid; 0 means
@@ -66,21 +65,20 @@ type Options struct {
 	Log *slog.Logger
 }
 
-// addresses returns what the machine's certificate is for.
+// addresses returns the names and addresses that the machine's certificate must cover.
 func (o *Options) addresses() []string { return append([]string{o.Self.Host}, o.Hosts...) }
 
 // source returns the machine's address, or nil if that is a name or belongs to none of its interfaces.
 func (o *Options) source() net.IP {
 	ip := net.ParseIP(o.Self.Host)
-	all, _ := net.InterfaceAddrs() // without them, the system chooses the address
+	all, _ := net.InterfaceAddrs() // on error, the system chooses the source address
 	if ip.IsLoopback() || slices.ContainsFunc(all, func(a net.Addr) bool { own, ok := a.(*net.IPNet); return ok && own.IP.Equal(ip) }) {
 		return ip
 	}
 	return nil
 }
 
-// connect connects to another agent of the cluster, from one of this machine's addresses
-// unless it is nil.
+// connect connects to another agent of the cluster. If from is not nil, it is the source address.
 func connect(certs *cert.Folder, from net.IP, addr string) *rpc.Client {
 	var d net.Dialer
 	if from != nil {

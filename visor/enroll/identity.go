@@ -16,8 +16,8 @@ import (
 
 // This file keeps a machine's name and its entry in the list of certificates when its certificate or its address changes.
 
-// requestedName returns what a machine calls itself when it joins the cluster with an authority. That is its earlier name if
-// its folder has a certificate of this cluster that is not valid now, and otherwise the name of its host.
+// requestedName returns the name that a machine requests when it joins the cluster with the given authority: its
+// previous name if dir has a currently invalid certificate of that cluster, and otherwise its host name.
 func requestedName(dir string, authority []byte) string {
 	known, err := cert.Read(filepath.Join(dir, cert.AuthorityFile))
 	if err != nil || !bytes.Equal(known.Raw, authority) {
@@ -30,8 +30,8 @@ func requestedName(dir string, authority []byte) string {
 	return own.Subject.CommonName
 }
 
-// grantedName returns the name of a machine that is admitted. It keeps its earlier one, unless that was removed, or has a
-// valid certificate, as when the machine is the copy of another. lifetime is that of the certificates of machines.
+// grantedName returns the name of a machine that is admitted. The machine keeps its previous name unless the name was
+// removed or still has a valid certificate, as with a cloned machine. lifetime is the lifetime of machine certificates.
 func grantedName(requested string, all []issued.Certificate, now time.Time, lifetime time.Duration) string {
 	i := slices.IndexFunc(all, func(c issued.Certificate) bool { return c.Name == requested && c.Role == cert.Node })
 	if i < 0 {
@@ -47,8 +47,8 @@ func grantedName(requested string, all []issued.Certificate, now time.Time, life
 	return nodeName(requested[:randomPart])
 }
 
-// updateOwn lists this machine's present address and certificate. No other agent has done that if the machine has
-// issued the certificate itself, or has moved to an address for which it was valid already.
+// updateOwn records this machine's current address and certificate in the tree. No other agent does so if the machine
+// issued the certificate itself, or moved to an address that the certificate already covered.
 func (s *Service) updateOwn(ctx context.Context, c coord.Coordinator, leaf *x509.Certificate) error {
 	ctx, cancel := context.WithTimeout(ctx, callLimit)
 	defer cancel()

@@ -34,8 +34,8 @@ var encoding = base32.NewEncoding("abcdefghijkmnpqrstuvwxyz23456789").WithPaddin
 type Invitation struct {
 	Addr      string // host:port
 	secret    [partSize]byte
-	authority [partSize]byte // the beginning of the hash of its certificate
-	shared    string         // replaces both parts, see SharedInvitation
+	authority [partSize]byte // prefix of the hash of the authority's certificate
+	shared    string         // shared secret that replaces the token; see SharedInvitation
 }
 
 // NewInvitation returns an invitation to the cluster with this authority. It is valid
@@ -83,7 +83,7 @@ func (i Invitation) String() string {
 // To reports whether the invitation is to the cluster with this authority.
 func (i Invitation) To(authority []byte) bool { return hashOf(authority) == i.authority }
 
-// errInvitation does not say which of these is the case, so that others cannot find out.
+// errInvitation deliberately does not reveal why a token was refused.
 var errInvitation = errors.New("the token is not valid, has expired, or was used: make another one with \"jubatus cert token\" on a machine of the cluster")
 
 // invitationPath returns the node of an invitation. Only the hash of its secret is stored.
@@ -125,8 +125,7 @@ func expiry(data []byte, now time.Time) (time.Time, bool) {
 	return end, err == nil && now.Before(end)
 }
 
-// use uses up an invitation. Only the first machine succeeds, which it identifies by
-// its request. It may repeat the call.
+// use consumes an invitation. Only the first machine, identified by its certificate request, succeeds. It may retry the call.
 func use(ctx context.Context, c coord.Coordinator, secret, request []byte) error {
 	path := invitationPath(secret)
 	node, err := c.Get(ctx, path)

@@ -81,10 +81,9 @@ type Membership struct {
 	Members []string // addresses of the ensemble's members, host:port[/peerport]
 }
 
-// Join gets a certificate with an invitation and writes it to a folder. If address is
-// empty, others reach this machine at the address from which it connects to the agent.
-// Before the certificate is written, record is called. An interrupted call can be repeated
-// with the same invitation and folder.
+// Join gets a certificate with an invitation and writes it to a folder. If address is empty, others reach this machine
+// at the address from which it connects to the agent. Before the certificate is written, record is called. An
+// interrupted call can be retried with the same invitation and folder.
 func Join(ctx context.Context, i Invitation, dir, address string, record func(Membership) error) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*callLimit)
 	defer cancel()
@@ -174,7 +173,7 @@ func removeFile(dir, name string) error {
 func (i Invitation) config(authority *[]byte) *tls.Config {
 	return &tls.Config{
 		MinVersion:         tls.VersionTLS13,
-		InsecureSkipVerify: true, // because the authority is not known yet: VerifyConnection does it
+		InsecureSkipVerify: true, // the authority is not known yet; VerifyConnection checks the peer
 		VerifyConnection: func(s tls.ConnectionState) error {
 			for _, c := range s.PeerCertificates[1:] {
 				if i.shared == "" && !i.To(c.Raw) {
@@ -191,8 +190,8 @@ func (i Invitation) config(authority *[]byte) *tls.Config {
 	}
 }
 
-// markForwarded restores the kind of a wrong secret. An agent that has forwarded the call puts the
-// other agent's address before the error.
+// markForwarded restores the error kind for a wrong secret. The kind is lost when an agent forwards the call, because
+// it prefixes the error with the other agent's address.
 func markForwarded(err error) error {
 	_, text, _ := strings.Cut(err.Error(), ": ")
 	if outcome.OfText(text) == outcome.WrongSecret {

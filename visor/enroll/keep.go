@@ -30,7 +30,7 @@ const (
 	// maxWait is how long a renewal may take.
 	maxWait = time.Minute
 
-	// validityPeriod is how often a machine checks its certificate. Setting the clock can make that invalid at any moment.
+	// validityPeriod is how often a machine checks its certificate. Setting the clock can invalidate it at any moment.
 	validityPeriod = 10 * time.Second
 )
 
@@ -85,8 +85,7 @@ func (s *Service) follow(ctx context.Context, what string, changes <-chan struct
 // jitter returns between half of d and d, so that machines do not act at once.
 func jitter(d time.Duration) time.Duration { return d/2 + rand.N(d/2+1) }
 
-// recordOwn lists the certificate of this machine if it is missing, as that of the first
-// machine is.
+// recordOwn adds this machine's certificate to the tree if it is missing, as it is for a cluster's first machine.
 func (s *Service) recordOwn(ctx context.Context, c coord.Coordinator) error {
 	leaf := s.Certs.Certificate()
 	_, err := c.Get(ctx, certificatesPath+"/"+leaf.Subject.CommonName)
@@ -166,8 +165,8 @@ func (s *Service) keepKey(ctx context.Context, c coord.Coordinator, members memb
 	return nil
 }
 
-// issues reports whether another agent shows that it has the authority's key. Its registration does not:
-// after all machines have got new addresses, those of their earlier sessions remain for a while.
+// issues reports whether another agent proves that it has the authority's key. Its registration is not proof: after all
+// machines get new addresses, the registrations of their previous sessions remain for a while.
 func (s *Service) issues(ctx context.Context, id coord.Identity) bool {
 	params, err := s.renewal()
 	if err == nil {
@@ -219,7 +218,7 @@ func (s *Service) renewInTime(ctx context.Context, c coord.Coordinator) {
 		lacks := func(host string) bool { return leaf.VerifyHostname(host) != nil }
 		pause = time.Until(leaf.NotAfter) - s.Lifetime/3 - early
 		if pause > 0 && cert.CheckTime(leaf, time.Now()) == nil && !slices.ContainsFunc(s.addresses(), lacks) {
-			if !leaf.Equal(listed) && s.updateOwn(ctx, c, leaf) == nil { // otherwise, the next pass does it
+			if !leaf.Equal(listed) && s.updateOwn(ctx, c, leaf) == nil { // on failure, the next pass retries
 				listed = leaf
 			}
 			pause = min(pause, validityPeriod)
@@ -240,14 +239,14 @@ func (s *Service) renewInTime(ctx context.Context, c coord.Coordinator) {
 // renew replaces the machine's certificate. The key stays, so that there is no moment
 // at which the files do not fit together.
 func (s *Service) renew(ctx context.Context, c coord.Coordinator) error {
-	if invalid := cert.CheckTime(s.Certs.Certificate(), time.Now()); invalid != nil { // so no machine accepts a request
+	if invalid := cert.CheckTime(s.Certs.Certificate(), time.Now()); invalid != nil { // other machines would refuse a request
 		if _, err := os.Stat(filepath.Join(s.Certs.Dir(), cert.AuthorityKeyFile)); err != nil {
 			return fmt.Errorf("it %w. If the clocks are right, run here what \"jubatus cert token\" prints on another machine", invalid)
 		}
 		s.Log.Warn("replacing this machine's certificate, which " + invalid.Error())
 		return Reissue(s.Certs.Dir(), strings.Join(s.addresses(), ","), s.Lifetime)
 	}
-	ctx, cancel := context.WithTimeout(ctx, maxWait) // it may expire meanwhile
+	ctx, cancel := context.WithTimeout(ctx, maxWait) // the certificate may expire meanwhile
 	defer cancel()
 	params, err := s.renewal()
 	if err != nil {

@@ -20,8 +20,8 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/access/cert"
 )
 
-// This file keeps the cluster's lists of tokens and certificates in the machine's folder. A restore
-// takes the tree back in time, but not the folders, so each agent adds to the tree what it lacks.
+// This file keeps the cluster's lists of tokens and certificates in the machine's folder. A restore rolls back the tree
+// but not the folders, so each agent adds the entries that the tree lacks.
 
 // issuedFile has a line for each certificate that was issued: its name and its entry in the tree.
 const issuedFile = "issued"
@@ -36,7 +36,7 @@ func forgetLists(dir string) error {
 	return nil
 }
 
-// keepRevoked unites the names of removed certificates in the tree and in the folder.
+// keepRevoked merges the names of removed certificates in the tree and in the folder.
 func (s *Service) keepRevoked(ctx context.Context, c coord.Coordinator) error {
 	names, err := c.Children(ctx, revokedPath)
 	if err != nil {
@@ -65,8 +65,8 @@ func (s *Service) keepRevoked(ctx context.Context, c coord.Coordinator) error {
 	return err
 }
 
-// keepIssued unites the lists of certificates in the tree and in the folder. A certificate that is
-// not listed could not be removed.
+// keepIssued merges the lists of certificates in the tree and in the folder. A certificate that is not listed could not
+// be removed.
 func (s *Service) keepIssued(ctx context.Context, c coord.Coordinator) error {
 	listed, err := c.List(ctx, certificatesPath, nil)
 	if err != nil {
@@ -98,7 +98,7 @@ func (s *Service) keepIssued(ctx context.Context, c coord.Coordinator) error {
 	return errors.Join(err, s.recordOwn(ctx, c))
 }
 
-// renews reports whether an entry is that of a client's later certificate than another one.
+// renews reports whether entry describes a later certificate of a client than other does.
 func renews(entry, other []byte) bool {
 	var later, earlier issued.Certificate
 	if json.Unmarshal(entry, &later) != nil || json.Unmarshal(other, &earlier) != nil {

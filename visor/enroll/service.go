@@ -174,7 +174,7 @@ func (s *Service) issueAndRecord(ctx context.Context, c coord.Coordinator, a *ce
 	return certificate, record(ctx, c, to, lifetime)
 }
 
-// nodeName returns a name for a new node, which no other has or had.
+// nodeName returns a unique name for a new node.
 func nodeName(host string) string {
 	host = strings.Map(func(r rune) rune {
 		switch {

@@ -12,11 +12,11 @@ import (
 // tokenList is what the tree or a machine knows about a cluster's tokens.
 type tokenList struct {
 	generation string            // see cert.GenerationPath; empty in files of release e1f43a6
-	lines      map[string]string // of the file cert.TokensFile, by name
-	removed    map[string]bool   // by hash; it only grows
+	lines      map[string]string // the lines of cert.TokensFile, by token name
+	removed    map[string]bool   // hashes of removed tokens; only grows
 }
 
-// The file with the tokens has the rest of a tokenList in comments.
+// The tokens file stores the generation and the removed hashes in comments with these prefixes.
 const (
 	generationComment = "# generation "
 	removedComment    = "# removed "
@@ -77,9 +77,8 @@ func (l tokenList) text() []byte {
 	return file
 }
 
-// merge returns the list that a machine's list and that of the tree amount to. A removal always wins.
-// A token that only the machine has was made after the backup if the tree was restored. Otherwise,
-// release e1f43a6 has removed it, which records nothing.
+// merge combines a machine's list with the tree's. A removal always wins. If the tree was restored, a token that only the machine
+// has was created after the backup. Otherwise it was removed by release e1f43a6, which does not record removals.
 func (l tokenList) merge(tree tokenList) tokenList {
 	next := tokenList{tree.generation, maps.Clone(tree.lines), maps.Clone(tree.removed)}
 	maps.Copy(next.removed, l.removed)

@@ -24,17 +24,17 @@ import (
 
 // These methods of agents are only for nodes. Each takes a list of addresses and returns a list of failures, as JSON.
 const (
-	methodCheck = "check_ports" // the agents that are to connect to the called agent's machine
-	methodDial  = "dial_ports"  // the addresses to connect to
+	methodCheck = "check_ports" // takes the agents that should connect to the callee
+	methodDial  = "dial_ports"  // takes the addresses to connect to
 )
 
 const (
 	dialLimit    = 1500 * time.Millisecond // allows for one lost packet
 	callLimit    = 3 * dialLimit
-	maxAddresses = 64 // in one call
+	maxAddresses = 64 // per call
 )
 
-// Checker is an agent's part in the checks.
+// Checker runs an agent's side of the port checks.
 type Checker struct {
 	Self  coord.Identity
 	Certs *cert.Folder
@@ -47,7 +47,7 @@ type Reserve func(ctx context.Context, check func(idle, used []int))
 
 // failure is a connection that could not be made.
 type failure struct {
-	From    string `json:"from"` // hosts
+	From    string `json:"from"` // From and To are hosts
 	To      string `json:"to"`
 	Port    int    `json:"port"`
 	Reason  string `json:"reason"`
@@ -63,7 +63,7 @@ func (c Checker) Handle(s *rpc.Server, reserve Reserve) {
 	}))
 }
 
-// Check describes the ports that are closed between this machine and those of some agents, in either direction.
+// Check describes the ports that are closed between this machine and the machines of the given agents, in either direction.
 func (c Checker) Check(ctx context.Context, agents []coord.Identity) []string {
 	others := slices.DeleteFunc(slices.Clone(agents), func(agent coord.Identity) bool {
 		return agent.Host == c.Self.Host || net.ParseIP(agent.Host).IsLoopback()
@@ -82,7 +82,7 @@ func (c Checker) Check(ctx context.Context, agents []coord.Identity) []string {
 	return describe(slices.Concat(inbound, outbound))
 }
 
-// ServerPorts returns the ports that an agent with a port gives to a number of servers.
+// ServerPorts returns the ports that an agent listening on the port agent assigns to the given number of servers.
 func ServerPorts(agent, servers int) (ports []int) {
 	for port := agent + 1; port <= min(agent+servers, math.MaxUint16); port++ {
 		ports = append(ports, port)
@@ -138,7 +138,7 @@ func (c Checker) dialAll(ctx context.Context, targets []coord.Identity) []failur
 	return collect(targets, func(target coord.Identity) []failure { return c.dial(ctx, target) })
 }
 
-// dial returns one failure, or nil.
+// dial connects to target, and returns a single failure, or nil on success.
 func (c Checker) dial(ctx context.Context, target coord.Identity) []failure {
 	ctx, cancel := context.WithTimeout(ctx, dialLimit)
 	defer cancel()

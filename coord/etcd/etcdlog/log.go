@@ -26,10 +26,10 @@ var expected = map[string]bool{
 	"Failed to detect storage schema version. Please wait till wal snapshot before upgrading cluster.": true,
 	"failed to update storage version":                                                                 true,
 	"retrying of unary invoker failed":                                                                 true, // the caller reports it
-	"bootstrap failed":                                                                                 true, // so here
+	"bootstrap failed":                                                                                 true, // the caller reports it
 	"failed to lock file":                                                                              true, // a part of the log that is still needed
 
-	// Of a member that does not answer, it is enough that it became inactive.
+	// For an unresponsive member, the message that it became inactive is enough.
 	"lost TCP streaming connection with remote peer":   true,
 	"closed TCP streaming connection with remote peer": true,
 	"failed to find remote peer in cluster":            true,

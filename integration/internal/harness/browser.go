@@ -37,7 +37,7 @@ func StartBrowser(t testing.TB) context.Context {
 		chromedp.Env("XDG_CONFIG_HOME="+Scratch, "XDG_CACHE_HOME="+Scratch),
 		chromedp.Flag("disable-quic", true), chromedp.Flag("disable-component-update", true))
 	if os.Geteuid() == 0 {
-		options = append(options, chromedp.NoSandbox) // Chromium refuses to start as root with it
+		options = append(options, chromedp.NoSandbox) // Chromium's sandbox does not start as root
 	}
 	allocator, end := chromedp.NewExecAllocator(context.Background(), options...)
 	browser, closeBrowser := chromedp.NewContext(allocator)

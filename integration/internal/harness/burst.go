@@ -17,7 +17,7 @@ const BurstConfig = `{"method": "burst", "parameter": {"window_batch_size": 5, "
 type BurstClient struct {
 	T    testing.TB
 	RPC  *rpc.Client
-	Name string // of the cluster
+	Name string // the cluster's name
 }
 
 // Call makes a call that must succeed.

@@ -18,7 +18,7 @@ import (
 type Client struct {
 	T    testing.TB
 	RPC  *rpc.Client
-	Name string // of the cluster
+	Name string // the cluster's name
 }
 
 // Client connects to the server, for calls with the name of a cluster.

@@ -17,7 +17,7 @@ import (
 // RunProgram runs the program and returns its result.
 func RunProgram(t testing.TB, stdin string, name string, args ...string) (code int, stdout, stderr string) {
 	t.Helper()
-	path := Binary(t) // which may take longer than the command
+	path := Binary(t) // building may take longer than the command
 	ctx, cancel := context.WithTimeout(t.Context(), Timeout)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, path, args...)

@@ -17,7 +17,7 @@ func AROWConfig(stringRule string) string {
 `
 }
 
-// GraphConfig is that of a graph with the original's method.
+// GraphConfig is the configuration of a graph with the original's method.
 const GraphConfig = `{"method": "graph_wo_index", "parameter": {"damping_factor": 0.85, "landmark_num": 5}}`
 
 // RecommendedConfig returns the configuration to start with for a type.
@@ -26,7 +26,7 @@ func RecommendedConfig(typ string) string {
 	return string(config)
 }
 
-// ClusterConfig is that of a classifier of numbers.
+// ClusterConfig is the configuration of a classifier for numeric features.
 const ClusterConfig = `{"method":"AROW","parameter":{"regularization_weight":1.0},"converter":{"num_rules":[{"key":"*","type":"num"}]}}`
 
 // TutorialConfig is the configuration of the original's tutorial.
@@ -41,7 +41,7 @@ const TutorialConfig = `{
 }
 `
 
-// LinearConfig is that of a classifier of numbers and categories.
+// LinearConfig is the configuration of a classifier for numeric and categorical features.
 const LinearConfig = `{
   "method": "PA",
   "converter": {

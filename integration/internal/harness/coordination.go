@@ -20,13 +20,13 @@ import (
 
 // Service is a coordination service that a test can stop.
 type Service struct {
-	Location []string // the options of processes that only use it
+	Location []string // options for processes that use the service without hosting it
 	Open     func(ctx context.Context) (coord.Coordinator, error)
 	Stop     func() // kills it
 	Start    func() // starts it again with its data
 }
 
-// Services starts a service of either kind.
+// Services has a function that starts each kind of coordination service.
 var Services = map[string]func(testing.TB) *Service{
 	"cluster":   StartEmbedded,
 	"zookeeper": StartZooKeeper,

@@ -105,7 +105,7 @@ func (g *Group) Complete(t testing.TB, c coord.Coordinator) {
 	})
 }
 
-// Alive demands that no process has ended.
+// Alive fails the test if any process has exited.
 func (g *Group) Alive(t testing.TB) {
 	t.Helper()
 	for _, s := range append([]*Server{g.Proxy}, g.Servers...) {
@@ -117,7 +117,7 @@ func (g *Group) Alive(t testing.TB) {
 	}
 }
 
-// Same demands that all servers have learned the same.
+// Same fails the test unless all servers have learned the same.
 func (g *Group) Same(t testing.TB) {
 	t.Helper()
 	var first int64
@@ -155,7 +155,7 @@ func StartEngines(t *testing.T, s *Service, typ, config string, n int, ring bool
 		s.Active(t)
 	}
 	tree := s.Tree(t)
-	const points = 8 // of a server on the ring
+	const points = 8 // ring points per server
 	poll.Until(t, fmt.Sprintf("%d servers are found", n), func() bool {
 		actives, err := tree.Children(t.Context(), coord.ActivesPath(typ, g.Name))
 		if err != nil || len(actives) != n {

@@ -19,7 +19,7 @@ const (
 	ProxyPort = 9190
 )
 
-// Installation is three machines that coordinate one way or the other.
+// Installation is three machines that use either kind of coordination service.
 type Installation struct {
 	*Network
 	Location []string // the options that say where the coordination service is

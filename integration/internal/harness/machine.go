@@ -18,13 +18,13 @@ import (
 // Machine is a network namespace with an address of its own.
 type Machine struct {
 	IP      string
-	Dir     string     // instead of its disk
+	Dir     string     // stands in for the machine's disk
 	Bin     string     // see Links
 	inner   int        // a process in the namespace
 	space   string     // the namespace's name in /proc
 	Port    string     // the network's end of the virtual cable
 	Cable   string     // the machine's end
-	Started []*Program // by Start, in this order
+	Started []*Program // the programs that Start has started, in order
 }
 
 // Kill kills all processes of the machine.

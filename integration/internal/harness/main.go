@@ -37,7 +37,7 @@ func Main(m *testing.M) {
 }
 
 func runSuite(m *testing.M) (code int, err error) {
-	if os.Getenv(NetworkVariable) == "" { // in a test's own network, the parent process has the turn
+	if os.Getenv(NetworkVariable) == "" { // in a test's own network, the parent process holds the lock
 		endTurn, err := need.AwaitTurn()
 		if err != nil {
 			return 0, err
@@ -58,8 +58,8 @@ func runSuite(m *testing.M) (code int, err error) {
 
 const stateVariable = "XDG_STATE_HOME"
 
-// Environment returns that of all processes of a test, which keep their state in a directory of the
-// test's own: servers in clusters continue from there when their address is used again.
+// Environment returns the environment for a test's processes. They keep their state in a directory private to the test,
+// because clustered servers resume from that state when their address is reused.
 func Environment(t testing.TB) []string {
 	name, _, _ := strings.Cut(t.Name(), "/")
 	own, _ := variables.Load(name)
@@ -67,7 +67,7 @@ func Environment(t testing.TB) []string {
 	return slices.Concat(os.Environ(), more, []string{stateVariable + "=" + StateDir(t)})
 }
 
-// StateDir returns that directory, which a test shares with its subtests.
+// StateDir returns the state directory of a test's processes, which the test shares with its subtests.
 func StateDir(t testing.TB) string {
 	name, _, _ := strings.Cut(t.Name(), "/")
 	return filepath.Join(Scratch, "state", name)
@@ -76,8 +76,8 @@ func StateDir(t testing.TB) string {
 // variables has further entries for the environment, by the name of a test.
 var variables sync.Map
 
-// Setenv replaces these entries for the processes that a test starts from now on. Unlike t.Setenv, it
-// works in parallel tests.
+// Setenv sets the extra environment entries of the processes that a test starts from now on, replacing earlier ones.
+// Unlike t.Setenv, it works in parallel tests.
 func Setenv(t testing.TB, entries ...string) {
 	variables.Store(t.Name(), entries)
 	t.Cleanup(func() { variables.Delete(t.Name()) })
@@ -102,7 +102,7 @@ func Binary(t testing.TB) string {
 	return path
 }
 
-// Until waits until nothing is missing.
+// Until waits until missing returns an empty string.
 func Until(t testing.TB, missing func() string) {
 	t.Helper()
 	began := time.Now()

@@ -19,7 +19,7 @@ import (
 type Network struct {
 	Bin      string
 	Machines []*Machine
-	last     int // address of a machine
+	last     int // the last address assigned to a machine
 }
 
 // OutsideIP is this process's address. The machines have the addresses that the

@@ -19,10 +19,9 @@ import (
 	"github.com/jubatus/jubatus-go/integration/testkit/need"
 )
 
-// What the original makes of 20 Newsgroups with TutorialConfig, on the kind of machine named in
-// docs/performance.md.
+// The original's results on 20 Newsgroups with TutorialConfig, on the kind of machine named in docs/performance.md.
 const (
-	NewsRight     = 5343 // of NewsTested
+	NewsRight     = 5343 // correct answers out of NewsTested
 	NewsTolerance = 15
 	NewsTrained   = 11314
 	NewsTested    = 7532

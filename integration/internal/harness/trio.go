@@ -24,7 +24,7 @@ type Trio struct {
 	*Network
 	location []string
 	config   string
-	Servers  [][]*Program // of each machine, the current one last
+	Servers  [][]*Program // each machine's server processes, the current one last
 }
 
 // StartTrio starts the machines, and waits until their servers are active.
@@ -93,13 +93,12 @@ func (x *Trio) Leader(t testing.TB) (leader int) {
 	return leader
 }
 
-// Others returns the machines besides one.
+// Others returns the indexes of all machines except i.
 func (x *Trio) Others(i int) []int {
 	return []int{(i + 1) % 3, (i + 2) % 3}
 }
 
-// Works requires that train and classify succeed through the proxies of some
-// machines, if not at once.
+// Works waits until train and classify succeed through the proxies of the given machines.
 func (x *Trio) Works(t testing.TB, machines []int) {
 	t.Helper()
 	began := time.Now()

@@ -44,7 +44,7 @@ func (c *Call) Key() string {
 	return key
 }
 
-// Ids is the number of different ids of rows, nodes and keys: 0 and so on.
+// Ids is the number of distinct ids of rows, nodes and keys. The ids count from 0.
 const Ids = 12
 
 // Source makes calls of one service.
@@ -53,7 +53,7 @@ type Source struct {
 	service *service.Service
 	updates []*service.Method
 	reads   []*service.Method
-	pos     float64 // of the last document of a stream
+	pos     float64 // position of the last document in the stream
 }
 
 // New returns a source of calls of the service with a type.

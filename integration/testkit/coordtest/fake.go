@@ -46,7 +46,7 @@ type fakeNode struct {
 	data     []byte
 	version  int64
 	owner    string
-	sequence int // of its next sequential child
+	sequence int // sequence number of the next sequential child
 }
 
 func (n *fakeNode) copy() coord.Node {
@@ -93,8 +93,8 @@ func (f *Fake) Start() {
 	f.wakeLocked()
 }
 
-// Snapshot copies the persistent nodes. The returned function replaces the tree by them, as edit
-// leaves them, and ends all sessions.
+// Snapshot copies the persistent nodes. The returned function replaces the tree with the copies, as modified by edit,
+// and ends all sessions.
 func (f *Fake) Snapshot(edit func(path string, n *coord.Node)) (restore func()) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -184,8 +184,8 @@ type FakeClient struct {
 	lost        int    // sessions before this one
 	cut         bool
 	closed      bool
-	subs        notify.Group // to paths
-	sessionSubs notify.Group // to ""
+	subs        notify.Group // watches, by path
+	sessionSubs notify.Group // session subscribers, under the key ""
 }
 
 var _ coord.Coordinator = (*FakeClient)(nil)

@@ -21,15 +21,14 @@ import (
 type Backend interface {
 	// Open returns a new client with a session of its own. The caller closes it.
 	Open(t testing.TB, sessionTimeout time.Duration) coord.Coordinator
-	// OpenAtFollower returns such a client. After cutOff, the member that it is connected to still
-	// answers, but has no leader.
+	// OpenAtFollower is like Open, but connects to a follower. After cutOff, that member still answers, but has no leader.
 	OpenAtFollower(t testing.TB, sessionTimeout time.Duration) (c coord.Coordinator, cutOff func())
 	// Expire makes the service end a client's session. It returns when the
 	// session's nodes are deleted, which may be before the client has noticed.
 	Expire(t testing.TB, c coord.Coordinator)
 	// Interrupt stops the service.
 	Interrupt(t testing.TB)
-	// Resume starts it again, with the data that it had.
+	// Resume restarts the service with its previous data.
 	Resume(t testing.TB)
 	// Snapshot copies the service's data, for which it may interrupt the service. restore starts
 	// the service again with that copy.

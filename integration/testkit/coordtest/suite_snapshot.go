@@ -8,7 +8,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 )
 
-// A snapshot answers as its service did, whether or not that can read whole subtrees.
+// A snapshot must answer as its service did, whether or not the service can read whole subtrees.
 func testSnapshot(t *testing.T, e *env) {
 	c := e.client()
 	dirs := []string{e.path("a"), e.path("a/dir"), e.path("a/dir/set"), e.path("a.sibling"), e.path("names")}

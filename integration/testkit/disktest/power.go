@@ -25,7 +25,7 @@ type Volatile struct {
 	synced map[uint64][]byte // by inode, so that a file may be renamed or linked
 }
 
-// watched has all folders of the type Volatile as its keys.
+// watched is the set of all Volatile folders.
 var watched sync.Map
 
 // Watch records what is synced in a folder, until the test ends.
@@ -39,7 +39,7 @@ func Watch(t testing.TB, root string) *Volatile {
 	return v
 }
 
-// CutPower gives all files below a directory the content of their last sync. Those that have had none become empty.
+// CutPower reverts all files below dir to the content of their last sync. Files that were never synced become empty.
 func (v *Volatile) CutPower(dir string) {
 	v.eachFile(dir, func(path string, inode uint64) error {
 		return os.WriteFile(path, v.synced[inode], files.Private)
@@ -62,7 +62,7 @@ func (v *Volatile) Copy(from, to string) {
 	})
 }
 
-// eachFile calls visit with the lock.
+// eachFile calls visit for each file below dir, while holding the lock.
 func (v *Volatile) eachFile(dir string, visit func(path string, inode uint64) error) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -86,7 +86,7 @@ func recordSync(f *os.File) {
 	}
 }
 
-// record ignores a file that cannot be read, which has been closed or deleted.
+// record saves the synced content of f. It ignores a file that cannot be read because it was closed or deleted.
 func (v *Volatile) record(f *os.File) {
 	info, err := f.Stat()
 	if err != nil {

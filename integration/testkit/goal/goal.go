@@ -1,9 +1,8 @@
 // Package goal compares measured times with their goals.
 //
-// Such figures depend on the machine and on what else it does, so they never fail a
-// test. A scenario that has both assertions and goals takes a testing.TB, and runs as
-// a test and as a benchmark whose name begins with BenchmarkGoal. "task measure" runs
-// these benchmarks one at a time.
+// Such measurements depend on the machine and on what else it does, so they never fail a test. A scenario that has both
+// assertions and goals takes a testing.TB, and runs as a test and as a benchmark whose name begins with BenchmarkGoal.
+// "task measure" runs these benchmarks one at a time.
 package goal
 
 import (
@@ -40,7 +39,7 @@ func Ratio(t testing.TB, what string, steps int, base, other func(step int), lim
 	for step := range ratios {
 		var took [2]float64
 		for k := range took {
-			k ^= step % 2 // the second one finds the data in the cache
+			k ^= step % 2 // alternate the order: the second call finds a warm cache
 			began := time.Now()
 			[...]func(int){base, other}[k](step)
 			took[k] = time.Since(began).Seconds()
@@ -50,14 +49,14 @@ func Ratio(t testing.TB, what string, steps int, base, other func(step int), lim
 	Median(t, what, ratios, limit)
 }
 
-// Median reports the median of some ratios, which should be at most limit.
+// Median reports the median of ratios, which should be at most limit.
 func Median(t testing.TB, what string, ratios []float64, limit float64) {
 	t.Helper()
 	got := slices.Sorted(slices.Values(ratios))[len(ratios)/2]
 	report(t, what, fmt.Sprintf("%.2f", got), fmt.Sprint("at most ", limit), got <= limit)
 }
 
-// AtMost reports a figure that should not exceed a limit.
+// AtMost reports a measurement that should not exceed limit.
 func AtMost(t testing.TB, what string, got, limit float64) {
 	t.Helper()
 	report(t, what, fmt.Sprintf("%.3g", got), fmt.Sprintf("at most %.3g", limit), got <= limit)
@@ -69,13 +68,13 @@ func AtLeast(t testing.TB, what string, got, limit float64) {
 	report(t, what, fmt.Sprintf("%.2f", got), fmt.Sprint("at least ", limit), got >= limit)
 }
 
-// Figure prints a ratio that has no goal among those that have one.
+// Figure prints a ratio that has no goal, in the same format as those that have one.
 func Figure(what string, got float64) {
 	fmt.Printf("\ngoal %-6s %10.2f  %-14s %s\n", "none", got, "", what)
 }
 
-// report logs a figure in a test. In a benchmark, it prints the figure beside its
-// goal, and fails if the goal is missed.
+// report logs a measurement in a test. In a benchmark, it prints the measurement beside its goal, and fails if the goal
+// is missed.
 func report(t testing.TB, what, got, limit string, met bool) {
 	t.Helper()
 	if !Measuring(t) {

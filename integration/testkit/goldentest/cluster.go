@@ -42,21 +42,21 @@ type Cluster struct {
 	service *service.Service
 	members []*member
 	lastID  atomic.Uint64
-	alone   *alone // set by Repeat
+	alone   *alone // set by Replay
 }
 
 // PeerCall is a call between two servers of a Cluster.
 type PeerCall struct {
 	From, To int
 	Method   string
-	Answered bool // it has been executed
+	Answered bool // whether the call has been executed
 }
 
 type member struct {
 	handlers map[string]engine.Handler
 	model    sync.RWMutex
 	changes  changes
-	first    []byte // the model that the changes begin with
+	first    []byte // the initial model, to which the changes apply
 	state    []byte // as from engine.AppendState
 }
 

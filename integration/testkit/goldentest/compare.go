@@ -10,7 +10,7 @@ type Order string
 
 // The orders.
 const (
-	AsIs   Order = ""       // it may not
+	AsIs   Order = ""       // the order must match
 	Set    Order = "set"    // lists may be in any order, at every depth
 	Outer  Order = "outer"  // the outermost list may be in any order
 	Scores Order = "scores" // a list of [id, score]: equal scores may be in any order

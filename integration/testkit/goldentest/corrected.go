@@ -1,8 +1,8 @@
 package goldentest
 
-// Comparable returns the calls of a recording up to a wrong result of the original
-// that affects all others, as docs/differences.md describes. Only engines for a
-// cluster with servers of the original, as Env describes it, repeat most of these.
+// Comparable returns the calls of a recording that precede the original's first wrong result that affects all later
+// ones; see docs/differences.md. Most of these errors are reproduced only by engines for a cluster that includes
+// servers of the original (see Env).
 func (x *Transcript) Comparable() []Call {
 	if n, ok := corrected[x.Name]; ok {
 		return x.Calls[:n]

@@ -49,7 +49,7 @@ type Call struct {
 	Method    string
 	Params    List
 	Result    Value
-	Error     Value // the error object, where HasError
+	Error     Value // the error object, if HasError
 	HasError  bool
 	Order     Order
 	AnyAnswer bool // any result except an error is correct
@@ -77,7 +77,7 @@ type MixCase struct {
 
 // MixNode is one of the servers of a MixCase.
 type MixNode struct {
-	Fed, Before []Call // before the MIX
+	Fed, Before []Call // the training calls and the queries before the MIX
 	Diff        []byte // the payload of get_diff
 	After       []Call
 	ModelAfter  []byte // MODEL of get_model, after the MIX; nil if not recorded

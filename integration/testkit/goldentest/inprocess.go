@@ -111,7 +111,7 @@ func Mix(engines ...engine.Engine) (bool, error) {
 			if err := folds[j].Add(&diff); err != nil {
 				return false, err
 			}
-			// It is only valid during the call.
+			// The buffer is only valid during the call.
 			for k := range b {
 				b[k] = 0xc1
 			}

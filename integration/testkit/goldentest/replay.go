@@ -32,8 +32,8 @@ func (r *changes) Changed(c engine.Change) {
 // Between implements engine.Recorder.
 func (r *changes) Between() {}
 
-// Replay repeats all changes that calls have made to the i-th server, on a new engine, and returns
-// that. It reports an error if the engine calls another server meanwhile.
+// Replay replays all changes that calls have made to the i-th server on a new engine, and returns the engine. It
+// reports an error if the engine calls another server meanwhile.
 func (c *Cluster) Replay(t testing.TB, i int) engine.Engine {
 	t.Helper()
 	env, peers := c.env(i), &alone{}
@@ -51,7 +51,7 @@ func (c *Cluster) Replay(t testing.TB, i int) engine.Engine {
 	return e
 }
 
-// Checkpoint makes Repeat begin with the present models, as they are saved.
+// Checkpoint makes Replay start from saved copies of the current models.
 func (c *Cluster) Checkpoint() {
 	for i, e := range c.Engines {
 		m := c.members[i]
@@ -59,7 +59,7 @@ func (c *Cluster) Checkpoint() {
 	}
 }
 
-// ReplayOn is like Repeat for an engine that exists.
+// ReplayOn is like Replay for an existing engine.
 func (c *Cluster) ReplayOn(t testing.TB, i int, e engine.Engine) {
 	t.Helper()
 	handlers := e.Handlers()
@@ -139,8 +139,8 @@ func put(t testing.TB, e engine.Engine, mixed []byte) {
 	}
 }
 
-// alone is the Peers of an engine that must not use them, once t is set. Only while the result of a
-// MIX is added, it may look for a ring.
+// alone is an engine.Peers that fails the test if it is used after t is set. The engine may only look up the ring while
+// it applies the result of a MIX.
 type alone struct {
 	engine.Unrecorded
 	t     testing.TB
@@ -184,7 +184,7 @@ func (a *alone) Call(_ context.Context, _ engine.Peer, method string, _ ...[]byt
 	return nil, errAlone
 }
 
-// Rejoin calls the method of the i-th engine for servers that return to the cluster.
+// Rejoin calls the hook that the i-th engine runs when its server rejoins the cluster.
 func (c *Cluster) Rejoin(i int) error {
 	m := c.members[i]
 	call := engine.Call{Context: context.Background()}

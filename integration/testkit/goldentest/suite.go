@@ -17,8 +17,8 @@ import (
 // MIX, model files, and MIX.
 type Suite struct {
 	Factory engine.Factory
-	Folder  string // of the recordings
-	Engine  string // prefix of their names
+	Folder  string // the folder of the recordings
+	Engine  string // prefix of the recordings' names
 
 	// Skip, if set, reports whether to skip a recording.
 	Skip func(name string) bool
@@ -235,7 +235,7 @@ func (s Suite) mixes(t *testing.T) {
 	}
 }
 
-// servers builds the engines of a recorded MIX and their Callers.
+// nodes builds the engines of a recorded MIX and their Callers.
 func (s Suite) nodes(t *testing.T, x *MixCase) (engines []engine.Engine, callers []Caller) {
 	t.Helper()
 	if s.RingOrder != nil {

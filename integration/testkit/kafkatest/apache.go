@@ -21,7 +21,7 @@ import (
 
 // Broker is a process of Apache Kafka on loopback. It is also a controller.
 type Broker struct {
-	Addr, SecureAddr string // the second needs TLS, SCRAM and ACLs
+	Addr, SecureAddr string // SecureAddr requires TLS, SCRAM and ACLs
 	dir              string
 	script           string
 	process          *exec.Cmd
@@ -77,7 +77,7 @@ func Apache(t testing.TB, n int, s Security) (*Cluster, []*Broker) {
 	return c, brokers
 }
 
-// release is that of .ci/kafka/pom.xml.
+// release is the Kafka version in .ci/kafka/pom.xml.
 const release = "4.4.0"
 
 func (b *Broker) start(t testing.TB, format ...string) {

@@ -20,12 +20,12 @@ import (
 	"github.com/jubatus/jubatus-go/integration/testkit/poll"
 )
 
-// Cluster is some brokers, with a client.
+// Cluster is a set of brokers, with a client.
 type Cluster struct {
 	Addr   string         // with commas between several brokers
 	Fake   *kfake.Cluster // nil for a real cluster
 	client *kgo.Client
-	limits sync.Map // of the topics, by name
+	limits sync.Map // batch size limits, by topic
 }
 
 // Start returns the cluster of JUBATUS_TEST_KAFKA, or else three new brokers.
@@ -186,7 +186,7 @@ func (o *Topic) Commit(t testing.TB, group string, offset int64, metadata string
 	check(t, kerr.ErrorForCode(response.Topics[0].Partitions[0].ErrorCode))
 }
 
-// Write writes records with some values to the partitions in turn.
+// Write writes a record for each value, to the partitions in turn.
 func (o *Topic) Write(t testing.TB, values ...string) {
 	t.Helper()
 	o.WriteRecords(t, o.records(values)...)
@@ -217,7 +217,8 @@ func (o *Topic) Begin(t testing.TB, values ...string) (end func(commit bool)) {
 	return func(commit bool) { check(t, client.EndTransaction(t.Context(), kgo.TransactionEndTry(commit))) }
 }
 
-// Transactions makes one producer commit or abort several, in an order. Each has the values for its result.
+// Transactions runs a transaction for each element of commits on one producer: true commits values[true], and false
+// aborts values[false].
 func (o *Topic) Transactions(t testing.TB, values map[bool][]string, commits ...bool) {
 	t.Helper()
 	client := o.cluster.connect(t, kgo.TransactionalID(rand.Text()))

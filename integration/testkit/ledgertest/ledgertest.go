@@ -32,7 +32,7 @@ type Ledger struct {
 	mu     sync.Mutex
 	issued int
 	keys   []string
-	shared int // how many of them all servers had once
+	shared int // number of updates that all servers are known to have had
 }
 
 // Update makes an update, and remembers it if it is acknowledged.
@@ -79,7 +79,7 @@ func (l *Ledger) Fork(n int) *Ledger {
 	return &Ledger{Engine: l.Engine, issued: l.issued, keys: slices.Clone(l.keys[:n])}
 }
 
-// Drop forgets the updates from to to-1, because a command has replaced the model.
+// Drop forgets the updates in [from, to), because a command has replaced the model.
 func (l *Ledger) Drop(from, to int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -103,7 +103,7 @@ func (l *Ledger) Visible() int {
 	return l.shared
 }
 
-// Wrong returns those of the acknowledged updates from to to-1 that the model does not count exactly once.
+// Wrong returns the acknowledged updates in [from, to) that the model does not count exactly once.
 func (l *Ledger) Wrong(call Call, from, to int) ([]string, error) {
 	l.mu.Lock()
 	keys := slices.Clone(l.keys[from:to])
@@ -126,7 +126,7 @@ func (l *Ledger) Wrong(call Call, from, to int) ([]string, error) {
 
 const numbers = `"converter":{"num_rules":[{"key":"*","type":"num"}]}`
 
-// Engines has one of each type.
+// Engines has an Engine for each server type.
 var Engines = []Engine{
 	{"classifier", `{"method":"PA1","parameter":{"regularization_weight":1.0},` + numbers + `}`, false,
 		by("train", func(id string) []any { return []any{[]any{row(id)}} }), listing("get_labels")},
@@ -150,7 +150,7 @@ var Engines = []Engine{
 		by("update", func(id string) []any { return []any{texts(id)} }), countDocuments},
 	{"clustering", `{"method":"kmeans","parameter":{"k":1,"seed":0},"compressor_method":"simple",` +
 		`"compressor_parameter":{"bucket_size":2},"distance":"euclidean",` + numbers + `}`, false,
-		by("push", func(id string) []any { return []any{[]any{row(id), row(""), row("")}} }), countPoints}, // the others fill a bucket
+		by("push", func(id string) []any { return []any{[]any{row(id), row(""), row("")}} }), countPoints}, // extra rows fill a bucket
 }
 
 func at(v goldentest.Value, i int) goldentest.Value { return v.(goldentest.List)[i] }
@@ -166,7 +166,7 @@ func texts(keys ...string) []any {
 	return []any{values, []any{}, []any{}}
 }
 
-// by returns an update that is one call.
+// by returns an update function that makes a single call of method.
 func by(method string, args func(id string) []any) func(Call, string) (string, error) {
 	return func(call Call, id string) (string, error) {
 		_, err := call(method, args(id)...)
@@ -183,7 +183,7 @@ func createNode(call Call, id string) (string, error) {
 	return node.(string), err
 }
 
-// listing returns a count that is one call, whose result has an element or an entry for each update.
+// listing returns a count function that makes a single call, whose result has an element or entry for each update.
 func listing(method string, args ...any) func(Call, []string) (map[string]int, error) {
 	return func(call Call, _ []string) (map[string]int, error) {
 		result, err := call(method, args...)
@@ -204,7 +204,7 @@ func listing(method string, args ...any) func(Call, []string) (map[string]int, e
 	}
 }
 
-// each returns a count that is one call for each key. missing is in the error for a key without data.
+// each returns a count function that makes one call per key. missing is a substring of the error for a key without data.
 func each(method, missing string, count func(goldentest.Value) int) func(Call, []string) (map[string]int, error) {
 	return func(call Call, keys []string) (map[string]int, error) {
 		counts := map[string]int{}

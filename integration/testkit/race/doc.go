@@ -1,6 +1,4 @@
 // Package race reports whether tests run with the race detector. It makes
 // programs ten times slower and causes additional allocations, so tests then
 // use less data and skip measurements.
-//
-// This package is for the tests of Jubatus, and is not meant for other programs.
 package race

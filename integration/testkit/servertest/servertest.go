@@ -13,7 +13,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engines"
 )
 
-// Server is a running server of its own.
+// Server is a running standalone server.
 type Server struct {
 	Addr string
 
@@ -64,7 +64,7 @@ func Start(typ, config, dir, addr string) (*Server, error) {
 	}
 }
 
-// Stop stops the server and waits for that.
+// Stop stops the server and waits until it has stopped.
 func (s *Server) Stop() error {
 	s.cancel()
 	return <-s.result

@@ -34,9 +34,9 @@ func program(pattern string) *regexp.Regexp {
 var (
 	// inert matches what no shell expands in a surprising way: escaped characters, arithmetic, parameters and tests.
 	inert = regexp.MustCompile(`(?s)^(\\.|\$\(\(.*?\)\)|\$\{.*?\}|\$[?#*!]|\[\[? |! )`)
-	// hereDocument matches the beginning of a quoted one, and its delimiter.
+	// hereDocument matches the start of a quoted here-document, and captures its delimiter.
 	hereDocument = regexp.MustCompile(`^<<'(\w+)'\n`)
-	// filePattern matches the rest of a pattern that is meant as one, because it ends with an extension.
+	// filePattern matches the rest of an intentional glob pattern, recognized by its file extension.
 	filePattern = regexp.MustCompile(`^\*[\w-]*\.\w+(\s|$)`)
 )
 

@@ -26,13 +26,13 @@ func Log(t testing.TB, name string) [][]string {
 	return read(t, "logs/"+name)[1:]
 }
 
-// Table is one in the folder "tables". Its label is the last column.
+// Table is a table in the folder "tables". Its label is the last column.
 type Table struct {
 	Name               string
 	Regression, Stream bool
 }
 
-// Tables are those on which the recommended classifier and regression are measured.
+// Tables are the tables on which the recommended classifier and regression are measured.
 var Tables = []Table{
 	{Name: "adult"}, {Name: "car"}, {Name: "credit"}, {Name: "nursery"}, {Name: "optdigits"}, {Name: "pendigits"}, {Name: "phishing"},
 	{Name: "phoneme"}, {Name: "pima"}, {Name: "segment"}, {Name: "vehicle"}, {Name: "wine"},

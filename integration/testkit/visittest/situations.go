@@ -5,7 +5,7 @@ import "math"
 // history is the number of logged visitors in the situations that begin with a change.
 const history = 100_000
 
-// Situations are those of docs/quality.md.
+// Situations are the scenarios in docs/quality.md.
 var Situations = []Situation{
 	{Name: "nothing changes", Rates: personal},
 	{Name: "money, unscaled", Rates: personal, Money: true},

@@ -37,7 +37,7 @@ type Situation struct {
 	Name string
 	// Rates returns the click rates by arm. Arms with the rate 0 do not exist. Time counts visitors, and is negative in the log.
 	Rates  func(time int, v Visitor) []float64
-	Logged int  // visitors who have seen their best arm, or in a fifth of the cases any
+	Logged int  // number of logged visitors; each saw the best arm or, in a fifth of the cases, any arm
 	Money  bool // whether a click brings a random amount instead of 1
 }
 
@@ -88,7 +88,7 @@ func (s Situation) arms(time int) (arms []int) {
 	return arms
 }
 
-// arrivals returns the next visitors. Those of the log have an arm.
+// arrivals returns the next visitors. Logged visitors already have an arm.
 func (s Situation) arrivals(time int, arms []int, random *rand.Rand) []Pull {
 	pulls := make([]Pull, batch)
 	for i := range pulls {

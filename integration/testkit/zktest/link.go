@@ -75,7 +75,7 @@ func (l *Link) Mute() {
 	l.mute = true
 }
 
-// MuteAtCreate is like Mute from the next request on that creates a node.
+// MuteAtCreate is like Mute, but takes effect at the next request that creates a node.
 func (l *Link) MuteAtCreate() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -89,7 +89,7 @@ func (l *Link) DropSyncs() {
 	l.noSync = true
 }
 
-// filter returns the requests that reach the server. It expects only whole ones.
+// filter returns the requests that reach the server. It expects only complete requests.
 func (l *Link) filter(requests []byte) (passed []byte) {
 	const opCreate, opSync, head = 1, 9, 12 // a request begins with its length, its id and its operation
 	l.mu.Lock()

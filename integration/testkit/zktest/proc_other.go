@@ -4,5 +4,5 @@ package zktest
 
 import "syscall"
 
-// dieWithParent is possible on Linux only.
+// dieWithParent returns nil, because only Linux can kill a process when its parent dies.
 func dieWithParent() *syscall.SysProcAttr { return nil }

@@ -31,8 +31,8 @@ type Value struct {
 	Int     int64
 	Float   float64
 	Str     string
-	Elems   []*Value // of an Array
-	Members []Member // of an Object, in document order, without duplicate names
+	Elems   []*Value // the elements of an Array
+	Members []Member // the members of an Object, in document order, without duplicate names
 }
 
 // Member is a named value of an object.

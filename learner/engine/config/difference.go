@@ -6,7 +6,7 @@ import (
 
 // This file names what differs between two configurations, for messages.
 
-// DifferentKeys returns the sorted keys that two objects do not have in common, or with other values. Either may be nil.
+// DifferentKeys returns the sorted keys that only one of two objects has, or whose values differ. Either object may be nil.
 func DifferentKeys(a, b *Value) (keys []string) {
 	for _, object := range []*Value{a, b} {
 		if object == nil {

@@ -43,6 +43,6 @@ func appendComma(b []byte, index int) []byte {
 }
 
 func appendString(b []byte, s string) []byte {
-	quoted, _ := json.Marshal(s) // which accepts any string
+	quoted, _ := json.Marshal(s) // cannot fail for a string
 	return append(b, quoted...)
 }

@@ -21,8 +21,7 @@ type Error struct {
 
 func (e *Error) Error() string { return e.What }
 
-// visible returns a part of a diagnostic, which may quote the configuration
-// of another host, so that it cannot look like another line.
+// visible escapes a part of a diagnostic, so that text from another host's configuration cannot pass for a separate log line.
 func visible(text string) string { return activity.Visible(text, 900) }
 
 // Diagnostic returns the class and the text, followed by a line for every
@@ -53,8 +52,8 @@ func Unsupported(name string, supported ...string) *Error {
 	}
 }
 
-// OrUnsupported returns the error of build if that is for a method that does not exist,
-// and otherwise err: a misspelled method may be why something seems to be missing.
+// OrUnsupported returns the error of build if it reports an unknown method, and otherwise err. A misspelled method may
+// be the reason why something seems to be missing.
 func OrUnsupported[M any](err error, method string, build func() (M, error)) error {
 	if method == "" {
 		return err

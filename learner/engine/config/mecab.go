@@ -49,7 +49,7 @@ func changesWords(arg string) bool {
 			}
 		case "-O", "--output-format-type", "-F", "--node-format", "-U", "--unk-format",
 			"-B", "--bos-format", "-E", "--eos-format", "-b", "--input-buffer-size":
-			// These only affect how MeCab reads and prints text.
+			// These options only affect how MeCab reads and prints text.
 		default:
 			return true
 		}

@@ -174,7 +174,7 @@ func (p *parser) object(depth int) (*Value, error) {
 	if err := p.match('{'); err != nil {
 		return nil, err
 	}
-	index := map[string]int{} // of the names so far
+	index := map[string]int{} // index of each member name so far
 	for i := 0; ; i++ {
 		more, err := p.more(i, '}')
 		if err != nil {

@@ -50,8 +50,8 @@ func Implicit(cfg *config.Value) *config.Value {
 const NoRules = `the converter has no rule, so data have no features and nothing is learned; ` +
 	`use "converter": "auto", or add string_rules, num_rules or binary_rules (docs/converter.md)`
 
-// Ruleless reports whether a converter is an object from which no feature can result. Filters and
-// combinations make none by themselves. The third edition refuses it.
+// Ruleless reports whether a converter is an object from which no feature can result. Filters and combinations make
+// none by themselves. The third edition rejects such a converter.
 func Ruleless(converter *config.Value) bool {
 	if converter == nil || converter.Kind != config.Object {
 		return false

@@ -1,7 +1,5 @@
-// Package finite defines which numbers engines learn from. One that is infinite
-// or not a number would make a model useless, for other data too and, through
-// MIX, on all servers. So would one whose square or product with another number
-// is infinite.
+// Package finite defines which numbers engines learn from. An infinity or NaN would ruin the whole model and, through
+// MIX, spread to all servers. So would a number whose square, or product with another number, overflows.
 package finite
 
 import (
@@ -16,9 +14,9 @@ const Limit = 1e50
 // Ok reports whether x is a number within the limit.
 func Ok(x float64) bool { return math.Abs(x) <= Limit }
 
-// Error is the error for a number that is not ok.
+// Error is the error for a number that fails Ok.
 type Error struct {
-	Name  string // of the number: a key, or what it means
+	Name  string // the number's key, or a description of it
 	Value float64
 }
 

@@ -98,7 +98,8 @@ func (c *Counts) Unpack(r *mpack.Reader, from engine.Source) (commit func(), err
 				fresh.ReadDiff(d, from)
 				return
 			}
-			// A peer shares its counts itself. But a label that was set for all servers is only in its diff until then.
+			// A peer shares its own counts. But until the next MIX, a label that was set for all servers exists only in
+			// the peer's diff.
 			for _, e := range fresh.read(d) {
 				if fresh.Find(e.id) < 0 {
 					fresh.Own(fresh.Row(e.id))

@@ -174,7 +174,7 @@ type entry[V any] struct {
 	value V
 }
 
-// read reads {id: value}; nothing after an error.
+// read reads {id: value}. It returns nothing after an error.
 func (t *Table[V]) read(d *mpack.Decoder) []entry[V] {
 	return mpack.Entries(d, func(d *mpack.Decoder) entry[V] { return entry[V]{d.Raw(), t.kind.Read(d)} })
 }

@@ -20,8 +20,7 @@ type Kind[V any] struct {
 	// Merge applies a later part of a value to an earlier one. It returns a new
 	// value and leaves its arguments as they are.
 	Merge func(earlier, later V) V
-	// Fold merges what two servers have sent, in the order of the servers; nil for
-	// Merge.
+	// Fold merges the values that two servers have sent, in server order. If it is nil, Merge is used.
 	Fold func(first, next V) V
 
 	Append func(b []byte, v V) []byte
@@ -51,10 +50,10 @@ type Table[V any] struct {
 
 	kind    Kind[V]
 	rows    []row[V]
-	numbers map[string]int32         // of the rows by ID
+	numbers map[string]int32         // row number by ID
 	free    []int32                  // rows that are not in use
-	changed []int32                  // rows in the diff, and some that were
-	sorted  atomic.Pointer[[]string] // what IDs returned, unless IDs have changed since
+	changed []int32                  // rows that are in the diff, and some that no longer are
+	sorted  atomic.Pointer[[]string] // cached result of IDs; nil after the IDs change
 
 	diffs   uint32 // how often Diff was called
 	waiting bool   // whether the next Put may contain what was sent
@@ -66,7 +65,7 @@ type row[V any] struct {
 	parts  Parts[V]
 	has    [3]bool // which parts exist
 	listed bool    // whether the row is in Table.changed
-	diffs  uint32  // Table.diffs when the own part changed last: if more followed, they contain it
+	diffs  uint32  // Table.diffs at the last change of the own part; later diffs contain the change
 }
 
 func (r *row[V]) inDiff() bool { return r.has[sent] || r.has[own] }

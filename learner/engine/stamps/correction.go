@@ -2,13 +2,13 @@ package stamps
 
 import "github.com/jubatus/jubatus-go/rpc/mpack"
 
-// earliest is the least corrected stamp. Engines give special meanings to smaller numbers.
+// earliest is the smallest corrected stamp. Engines give special meanings to smaller numbers.
 const earliest = 2
 
 // correction moves the stamps that are later than after back by shift, but not below floor.
 type correction struct {
 	after, shift, floor uint64
-	known               map[uint64]uint64 // the right values of some stamps, to which shift does not apply
+	known               map[uint64]uint64 // known correct values by stamp; shift does not apply to these
 }
 
 // of returns a corrected stamp.

@@ -2,7 +2,7 @@
 //
 // The later change wins, so a stamp from a clock that was ahead would overrule all changes until its time has come. A
 // server that holds such stamps therefore moves them into the past. It must first confirm its own clock with those of
-// other servers: if that is behind, right stamps look like wrong ones.
+// other servers: if its clock is behind, correct stamps look wrong.
 //
 // Stamps are in nanoseconds since 1970.
 package stamps
@@ -42,7 +42,7 @@ type Corrector struct {
 	arrival arrival // guarded by the model's lock
 
 	mu     sync.Mutex
-	raised map[uint64]time.Time // when the changes with these stamps were made; see Raised
+	raised map[uint64]time.Time // the real time of each raised stamp; see Raised
 }
 
 // arrival is the latest stamp that this process has made or received.
@@ -73,7 +73,7 @@ func (cor *Corrector) Note(c *engine.Call, stamp uint64, now time.Time) {
 		return
 	}
 
-	// A raised stamp says nothing about the age of those before it.
+	// A raised stamp says nothing about the age of earlier stamps.
 	switch {
 	case stamp == stampOf(now) || !cor.isRaised(stamp):
 		cor.arrival = arrival{stamp, now}
@@ -106,7 +106,7 @@ func (cor *Corrector) isRaised(stamp uint64) bool {
 	return raised
 }
 
-// takeRaised returns the real times of the raised stamps, and forgets these.
+// takeRaised returns the real times of the raised stamps, and clears them.
 func (cor *Corrector) takeRaised(now time.Time) map[uint64]uint64 {
 	cor.mu.Lock()
 	defer cor.mu.Unlock()
@@ -118,7 +118,7 @@ func (cor *Corrector) takeRaised(now time.Time) map[uint64]uint64 {
 	return known
 }
 
-// Loaded reports that a model has brought stamps of an unknown age. cor may be nil.
+// Loaded records that a loaded model has brought stamps of unknown age. cor may be nil.
 func (cor *Corrector) Loaded() {
 	if cor != nil {
 		cor.scanned.Store(false)
@@ -130,7 +130,7 @@ func (cor *Corrector) MayBeAhead() bool {
 	return !cor.scanned.Load() || isAhead(cor.latest.Load(), cor.now())
 }
 
-// Ahead reports whether there are stamps from the future, as this server's clock has it. The model is locked for reading.
+// Ahead reports whether any stamp is in the future by this server's clock. The model is locked for reading.
 func (cor *Corrector) Ahead() bool {
 	if !cor.scanned.Load() {
 		cor.scan()
@@ -142,7 +142,7 @@ func isAhead(stamp uint64, now time.Time) bool { return stamp > stampOf(now.Add(
 
 func stampOf(t time.Time) uint64 { return uint64(max(t.UnixNano(), 0)) }
 
-// stampAt returns the stamp of an earlier reading of the clock, as if that had always had the offset which it has now.
+// stampAt returns the stamp of an earlier clock reading, adjusted for any steps of the wall clock between then and now.
 func stampAt(earlier, now time.Time) uint64 { return stampOf(now.Add(earlier.Sub(now))) }
 
 func (cor *Corrector) scan() {
@@ -169,13 +169,13 @@ func (cor *Corrector) Correct(c *engine.Call) time.Duration {
 	return max(ahead, 0)
 }
 
-// Replay repeats the correction that c has recorded, if it is such a replay. It locks the model. cor may be nil.
+// Replay applies the correction that c has recorded, if c replays one from the journal. It locks the model. cor may be nil.
 func (cor *Corrector) Replay(c *engine.Call) {
 	if cor == nil || !c.Replaying() {
 		return
 	}
 	recorded, err := c.Bytes(nil)
-	if err != nil { // the call has another purpose
+	if err != nil { // the call is not a recorded correction
 		return
 	}
 
@@ -206,8 +206,8 @@ func (cor *Corrector) plan(now time.Time) correction {
 		return x
 	}
 
-	// Otherwise it is unknown for how long the server was down. The stamps must lose against all changes that others have
-	// made meanwhile, so they end at the last one from before the start that could be right.
+	// Otherwise it is unknown for how long the server was down. The stamps must lose against all changes that others
+	// have made meanwhile, so they are moved back to end at the last plausible stamp from before the start.
 	started := stampAt(cor.started, now)
 	x.shift = latest - min(cor.latestUntil(started), latest)
 	return x

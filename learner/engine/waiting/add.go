@@ -11,12 +11,12 @@ import (
 )
 
 // This file adds new entries. Those that arrive while the store is busy form a group, which the first of their callers
-// stores with one write. Callers cannot write side by side: after a crash, a gap in a file would hide all later records.
+// stores with one write. Callers cannot write in parallel: after a crash, a gap in a file would hide all later records.
 
 // Add keeps copies of a datum and its answer, and returns their id, which cannot be guessed.
 func (s *Store) Add(data, answer []byte) (id string) { return s.AddAttempt(0, data, answer) }
 
-// AddAttempt is like Add for an entry that Discard can find by the id of its attempt, unless that is 0.
+// AddAttempt is like Add, but lets Discard find the entry by attempt, unless attempt is 0.
 func (s *Store) AddAttempt(attempt attemptid.ID, data, answer []byte) (id string) {
 	var random Key
 	rand.Read(random[:]) //nolint:errcheck // it never fails
@@ -52,18 +52,18 @@ func (s *Store) addGroup(g *group) {
 	g.server = s.server
 }
 
-// group is some entries that are stored together. Once it is closed, it belongs to the caller of its first entry.
-// The other callers may read it when it is stored.
+// group is a batch of entries that are stored with one write. Once it is closed, it belongs to the caller of its first
+// entry. The other callers may read it when it is stored.
 type group struct {
 	entries []entry
-	server  wire.Issuer // for their ids
+	server  wire.Issuer // the issuer in the entries' ids
 	stored  sync.WaitGroup
 }
 
 // arrivals collects new entries in groups. Its lock is never held during a write.
 type arrivals struct {
 	mu   sync.Mutex
-	open *group // or nil
+	open *group // the group that accepts entries, or nil
 }
 
 // join adds an entry to the open group or to a new one, and returns its index there.

@@ -13,7 +13,7 @@ import (
 // leastJump is the smallest difference between the wall clock and the monotonic clock that counts as a jump.
 const leastJump = time.Second
 
-// now returns the wall time, after it has moved the entries along with any jump of that. The store is locked.
+// now returns the wall time. If the wall clock has jumped, it first shifts the times of the entries. The store is locked.
 func (s *Store) now() time.Time {
 	now := s.clock()
 	if s.aligned.IsZero() {
@@ -39,7 +39,7 @@ func (m *memory) shift(by int64) {
 }
 
 func (d *disk) shift(by int64) {
-	d.seal() // new records have the new wall time, which is all that a later process knows
+	d.seal() // start a new segment: a later process knows only the new wall time
 	for _, s := range d.segments {
 		s.shift += by
 		s.last += by
@@ -53,8 +53,8 @@ func (s *segment) timeOf(recorded int64) int64 {
 	return min(max(recorded, s.earliest), s.latest) + s.shift
 }
 
-// limitTimes corrects the entries that the log has just loaded if they are from the future: they would hold up all later
-// ones. None is younger than now, or than a record that follows it.
+// limitTimes clamps the times of newly loaded entries to now and to the times of later records. An entry from the
+// future would hold up all later ones.
 func (d *disk) limitTimes(now int64) {
 	limit := now
 	for _, s := range slices.Backward(d.segments) {

@@ -8,13 +8,13 @@ func (s *Store) Crowded() bool {
 	}
 	defer s.mu.Unlock()
 
-	// A store drops overdue entries when it is used. One that proxies avoid still has them, so they must not count.
+	// A store drops overdue entries only when it is used. A store that proxies avoid still has them, so they must not count.
 	crowded := s.memory.mostlyFull(s.oldest()) || s.disk.mostlyFull(s.oldest())
 	s.wasCrowded.Store(crowded)
 	return crowded
 }
 
-// mostly returns the amount from which a store is crowded. That leaves time to notice it before nearly applies.
+// mostly returns the amount at which a store is crowded. It is below nearly(limit), so that proxies have time to react.
 func mostly(limit int64) int64 { return limit - limit/4 }
 
 // mostlyFull reports whether the entries from after the time oldest fill most of the memory.

@@ -19,13 +19,13 @@ import (
 const (
 	maxDisk    = 2 << 30
 	maxRecords = 5_000_000 // because a bandit has the keys of its open choices in memory
-	diskShare  = 4         // they take at most this fraction of the space that others leave: 1/4
+	diskShare  = 4         // entries take at most 1/diskShare of the space that other files leave
 	maxSegment = 16 << 20
 	// A segment has at most this fraction of the limit and of the timeout, since it is deleted as a whole.
 	segmentShare = 16
 	// retryPause is how long entries stay in memory after the disk has refused one.
 	retryPause = time.Second
-	// maxBuffer is the size after which a write takes no further record, and up to which its memory is reused.
+	// maxBuffer is the size at which a write stops taking records, and the largest write buffer that is reused.
 	maxBuffer = 64 << 10
 )
 
@@ -36,19 +36,19 @@ var errAlmostFull = errors.New("the disk is almost full")
 type disk struct {
 	dir      string
 	log      *slog.Logger
-	indexed  bool       // whether it finds entries by the secrets in their keys, instead of the positions
+	indexed  bool       // whether entries are found by the secrets in their keys instead of by position
 	segments []*segment // the oldest first
-	active   *segment   // the last one, while it takes records
+	active   *segment   // the last segment, while it accepts records
 	position int64      // where the next segment starts
 	waiting  int
-	bytes    int64 // of all records that pop has not passed
+	bytes    int64 // size of all records that pop has not passed
 	limit    int64
-	front    head  // of the first segment's next record, or zero
+	front    head  // head of the first segment's next record, or zero
 	refused  int64 // the time of the last failure to add, unless a success has followed
 	buffer   []byte
 
 	dirty   bool            // whether the directory has changed since it was synced
-	dirtied chan<- struct{} // is woken when that or a file changes
+	dirtied chan<- struct{} // notified when the directory or a file changes
 }
 
 func (d *disk) open(dir string, log *slog.Logger) error {
@@ -108,7 +108,8 @@ func (d *disk) measure() {
 	}
 }
 
-// add stores the first n of some entries with one write, and sets their keys. n is 0 if the first must be kept elsewhere.
+// add stores as many leading entries as fit in one write, sets their keys, and returns their number. It returns 0 if
+// the first entry must be kept elsewhere.
 func (d *disk) add(entries []entry, now int64, timeout time.Duration) (n int) {
 	if d.dir == "" || d.refused != 0 && now-d.refused < int64(retryPause) {
 		return 0
@@ -141,7 +142,7 @@ func (d *disk) segmentRoom() int64 {
 	return min(maxSegment, d.limit/segmentShare) - (d.active.end - d.active.start)
 }
 
-// write writes the records of the first n of some entries after the end of the active segment.
+// write appends the records of the leading entries to the active segment's file, and returns how many it wrote.
 func (d *disk) write(entries []entry) (n int, err error) {
 	records, room := d.buffer[:0], min(d.segmentRoom(), maxBuffer)
 	for n < len(entries) && entries[n].recordSize() <= d.limit/2 {
@@ -191,7 +192,7 @@ func (d *disk) seal() {
 	}
 }
 
-// roll begins a segment.
+// roll starts a new segment.
 func (d *disk) roll(now int64) error {
 	d.seal()
 	d.measure()
@@ -250,7 +251,7 @@ func (d *disk) locate(secret uint64) (Key, bool) {
 	return Key{}, false
 }
 
-// advance is like shelf.advance.
+// advance returns the entry with key in its previous state, unless it is older than oldest, and raises its state.
 func (d *disk) advance(key Key, oldest int64, to state) (Entry, bool) {
 	if d.indexed {
 		key, _ = d.locate(key.secret()) // no entry has the zero key
@@ -295,7 +296,7 @@ func (d *disk) crowdedWith(bytes int64, records int) bool {
 	return bytes > nearly(d.limit) || int64(records) > nearly(maxRecords)
 }
 
-// drop removes the segments that are from before a time or beyond the limit.
+// drop removes the segments that are older than oldest or exceed the limit.
 func (d *disk) drop(oldest int64, lost *losses) {
 	for len(d.segments) > 0 && (d.segments[0].last <= oldest || d.full()) {
 		lost.add(d.segments[0].waiting, d.segments[0].last <= oldest)
@@ -303,13 +304,12 @@ func (d *disk) drop(oldest int64, lost *losses) {
 	}
 }
 
-// first returns the oldest entry if it is from before a time or the log is crowded. It passes the records that are taken
-// or damaged.
+// first returns the oldest entry if it is older than oldest or the log is crowded. It skips taken and damaged records.
 func (d *disk) first(oldest int64, crowded func(*disk) bool) (key Key, e Entry, ok bool) {
 	for len(d.segments) > 0 && (d.front.state == 0 || d.front.at <= oldest || crowded(d)) {
 		s := d.segments[0]
 		h, valid := s.head(s.next)
-		if !valid { // also at the end
+		if !valid { // also at the end of the segment
 			d.remove(s)
 			continue
 		}
@@ -348,7 +348,7 @@ func (d *disk) due(oldest int64) iter.Seq2[Key, Entry] {
 	}
 }
 
-// pass moves on from the record that first has looked at last.
+// pass advances past the record that the method first examined last.
 func (d *disk) pass() {
 	d.segments[0].next += d.front.size()
 	d.bytes -= d.front.size()

@@ -9,7 +9,7 @@ import (
 
 // This file collects the changes of a store for its Mirror on another machine.
 
-// Changes are what has happened to a store within some time.
+// Changes describes what has happened to a store during an interval.
 type Changes struct {
 	Time  int64  // when they were collected, by the clock of their entries
 	Added []byte // a batch of predictions and labels, as for Inherit
@@ -24,11 +24,11 @@ const maxFeed = 32 << 20
 // ErrFeedEnded means that a mirror can no longer follow its store.
 var ErrFeedEnded = errors.New("the predictions were cleared, or have changed faster than they could be copied")
 
-// feed has what a mirror lacks.
+// feed buffers the changes that a mirror has not received yet.
 type feed struct {
 	open    bool
 	pending Changes
-	backlog []cursor // at the entries from before the feed
+	backlog []cursor // cursors over the entries that predate the feed
 
 	changed chan struct{} // receives a value after each change, even if the feed is not open
 }

@@ -37,7 +37,7 @@ func (s *Store) HandOver(send func(batch []byte) error) error {
 // cursor reads a shelf in batches.
 type cursor struct {
 	shelf    *shelf
-	position int64 // on disk
+	position int64 // position in the log on disk
 	done     bool
 }
 
@@ -129,7 +129,7 @@ func (s *Store) Inherit(batch []byte) error {
 	return s.inherit(batch, 0)
 }
 
-// inherit is Inherit for a batch from a store whose clock is behind by some nanoseconds.
+// inherit is like Inherit for a batch from a store whose clock is behind by the given nanoseconds.
 func (s *Store) inherit(batch []byte, behind int64) error {
 	now := s.now().UnixNano()
 	for r := mpack.NewReader(batch); r.Len() > 0; {
@@ -153,8 +153,8 @@ func (s *Store) inherit(batch []byte, behind int64) error {
 // claimedSuffix begins the suffix of a directory that a store has taken from another one, and not inherited yet.
 const claimedSuffix = "-claimed-"
 
-// Claim inherits the entries in the directories of stores that no server uses anymore, and removes those. It also
-// completes the claims of an earlier process. The store is open, and on the same file system.
+// Claim inherits the entries in the directories of stores that no server uses anymore, and removes the directories. It
+// also completes the claims of an earlier process. The store is open, and on the same file system.
 func (s *Store) Claim(abandoned []string) (err error) {
 	s.mu.Lock()
 	own, log := s.disk.dir, s.disk.log

@@ -20,18 +20,18 @@ import (
 // DefaultMember is the member of configurations with the label of the predictions that get none.
 const DefaultMember = "default_label"
 
-// Default says how to treat labels. Labels are encoded as in a call.
+// Default configures the default label, which predictions get if no label arrives. Labels are encoded as in a call.
 type Default struct {
 	Label []byte
 	// Judge appends the result of the method label for the answer of an entry, or returns why the label is not valid.
 	Judge func(out, label, answer []byte) ([]byte, error)
 }
 
-// late is the state of a store for a default label.
+// late is the state with which a store learns predictions when they expire.
 type late struct {
 	Default                    // Label is nil if there is none
-	labels   shelf             // that wait for the end of their predictions; see labelEntry
-	learning map[uint64]string // the ids that Due has returned last, by their secrets, until Finish
+	labels   shelf             // labels that wait for their predictions to expire; see labelEntry
+	learning map[uint64]string // the ids of the last result of Due by secret, until Finish
 	replayed []string          // the ids of the last calls of label in the journal
 	seen     labelsSeen
 }
@@ -49,7 +49,7 @@ func (s *Store) SetDefault(d Default) { s.late.Default = d }
 // HasDefault reports whether SetDefault was called.
 func (s *Store) HasDefault() bool { return s.late.Label != nil }
 
-// learnsLate reports whether overdue entries are still needed: also for the labels of an earlier configuration.
+// learnsLate reports whether overdue entries are still needed, for a default label or for labels from an earlier configuration.
 func (s *Store) learnsLate() bool { return s.HasDefault() || s.late.labels.count() > 0 }
 
 // AwaitExpiring waits while the passing of time cannot change the results of Due and OneSided. It may return earlier.
@@ -65,7 +65,7 @@ func (s *Store) AwaitExpiring(ctx context.Context) {
 	}
 }
 
-// Mark keeps the label of a prediction until that expires, and appends the result of the method label.
+// Mark stores a prediction's label until the prediction expires, and appends the result of the method label.
 func (s *Store) Mark(out []byte, id string, label []byte) ([]byte, error) {
 	s.moving.RLock()
 	defer s.moving.RUnlock()
@@ -120,7 +120,7 @@ const noLabel = "\xc0"
 // discardGrace is how much longer than other labels those of Discard are kept. Their attempt may still be on its way.
 const discardGrace = 10 * time.Minute
 
-// Discard keeps the model from learning the predictions of some attempts, even if it has not made them yet.
+// Discard keeps the model from learning the predictions of the given attempts, even of those that have not arrived yet.
 func (s *Store) Discard(attempts []attemptid.ID) {
 	if !s.HasDefault() {
 		return
@@ -144,7 +144,7 @@ func (s *Store) labelOf(key Key) []byte {
 		return e.Answer[len(key):]
 	}
 
-	// A client discards all attempts that a proxy has made for one of its own.
+	// Discarding a client's attempt also discards all attempts that a proxy has made for it.
 	ofClient := recordKey(0, uint64(attemptid.ID(key.secret()).Numbered(0)))
 	if e, marked := s.late.labels.advance(ofClient, never, fresh); marked && string(e.Answer[len(key):]) == noLabel {
 		return []byte(noLabel)
@@ -163,7 +163,7 @@ type Lesson struct {
 // label is lost.
 func (l Lesson) Discarded() bool { return string(l.Label) == noLabel }
 
-// maxLessons is how many lessons share their syncs.
+// maxLessons is the maximum number of lessons that share one disk sync.
 const maxLessons = 256
 
 // Due returns the oldest predictions that have expired, or for which the store has no room. It returns the same ones until
@@ -247,11 +247,11 @@ func (s *Store) finish(id string) (Entry, bool) {
 	return e, found
 }
 
-// leastReplayed is how many of the last ids Replayed keeps. That is far more than the labels that share one sync.
+// leastReplayed is the minimum number of recent ids that Replayed keeps. It far exceeds the labels that share one sync.
 const leastReplayed = 8192
 
-// Replayed notes the id of a call of label in the journal. The process or the power may have ended before the removal
-// of its prediction was on disk, so Open repeats that.
+// Replayed records the id of a replayed call of label. A crash or power failure may have happened before the removal of
+// its prediction reached the disk, so Open removes the prediction again.
 func (s *Store) Replayed(id string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -266,10 +266,10 @@ type labelsSeen struct {
 	first   []byte
 	count   int
 	varied  bool
-	expired int // predictions before the first label
+	expired int // predictions that expired before the first label
 }
 
-// oneSided is how many equal labels are no chance.
+// oneSided is the number of identical labels that is unlikely to be chance.
 const oneSided = 20
 
 // uniform reports whether many labels have been received, and all were equal.

@@ -57,7 +57,7 @@ func (m *memory) advance(key Key, oldest int64, to state) (Entry, bool) {
 	return e, true
 }
 
-// pop removes the oldest entry if it is from before a time or beyond the limits, and returns it.
+// pop removes and returns the oldest entry if it is older than oldest or the limits are exceeded.
 func (m *memory) pop(oldest int64) (Entry, bool) {
 	first := m.byAge.Front()
 	if first == nil || first.Value.(*entry).At > oldest && m.bytes <= maxBytes && len(m.entries) <= maxCount {
@@ -66,7 +66,7 @@ func (m *memory) pop(oldest int64) (Entry, bool) {
 	return m.remove(first).Entry, true
 }
 
-// due yields the oldest entries, for as long as they are from before a time or the others are close to the limits.
+// due yields entries, oldest first, while they are older than oldest or the remaining entries are close to the limits.
 func (m *memory) due(oldest int64) iter.Seq2[Key, Entry] {
 	return func(yield func(Key, Entry) bool) {
 		bytes, count := int64(m.bytes), int64(len(m.entries))
@@ -83,7 +83,7 @@ func (m *memory) due(oldest int64) iter.Seq2[Key, Entry] {
 	}
 }
 
-// nearly returns the amount at which entries are learned before their time, so that none is dropped at a limit.
+// nearly returns the amount at which entries are learned early, so that none is dropped at the limit.
 func nearly(limit int64) int64 { return limit - limit/8 }
 
 func (m *memory) remove(at *list.Element) *entry {

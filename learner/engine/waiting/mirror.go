@@ -20,7 +20,7 @@ import (
 
 // Mirror follows the store of another server. Its methods may be called concurrently.
 type Mirror struct {
-	Owner string // that server's id in the roster
+	Owner string // the roster id of the server whose store is mirrored
 	Name  string // distinguishes the mirrors of an owner
 
 	holder  *Store
@@ -44,7 +44,7 @@ type Mirrors struct {
 // maxMirrors limits the mirrors of a store, each of which has the limits of a store.
 const maxMirrors = 64
 
-// mirrorsSuffix is that of the directory with a folder OWNER-NAME for each mirror.
+// mirrorsSuffix is the suffix of the directory that has a folder OWNER-NAME for each mirror.
 const mirrorsSuffix = "-mirrors"
 
 var mirrorFolder = regexp.MustCompile(`^[A-Za-z0-9]{1,32}-[A-Za-z0-9]{1,32}$`)
@@ -58,7 +58,7 @@ var (
 	errEnded      = errors.New("the list of ended predictions is incomplete")
 )
 
-// OpenMirrors continues with the mirrors that an earlier process has held. They are frozen. The store is open.
+// OpenMirrors opens the mirrors that an earlier process held, in the frozen state. The store must be open.
 func (s *Store) OpenMirrors() error { return s.mirrors.open(s.disk.dir+mirrorsSuffix, s.disk.log) }
 
 // Mirrors returns the mirrors that the store holds for other servers.
@@ -106,7 +106,7 @@ func (x *Mirrors) add(owner, name string) (*Mirror, error) {
 
 func (m *Mirror) folder() string { return filepath.Join(m.holder.mirrors.dir, m.Owner+"-"+m.Name) }
 
-// Begin creates an empty mirror. It removes those of the owner, except for the one named keep.
+// Begin creates an empty mirror. It removes the owner's other mirrors, except for the one named keep.
 func (x *Mirrors) Begin(owner, name, keep string) error {
 	if !mirrorFolder.MatchString(owner + "-" + name) {
 		return errMirrorName
@@ -160,7 +160,7 @@ func (x *Mirrors) sync() error {
 	})
 }
 
-// remove deletes some mirrors. The caller has locked the list.
+// remove deletes the mirrors for which chosen is true. The caller holds the lock.
 func (x *Mirrors) remove(chosen func(*Mirror) bool) {
 	x.list = slices.DeleteFunc(x.list, func(m *Mirror) bool {
 		if !chosen(m) {
@@ -299,7 +299,7 @@ func (m *Mirror) dropReplayed() {
 	}
 }
 
-// passToHolder adds a batch to the holder, unless that has been cleared since the mirror has made it.
+// passToHolder adds a batch to the store that holds the mirror, unless that store was cleared after the batch was made.
 func (m *Mirror) passToHolder(batch []byte) error {
 	m.holder.mirrors.mu.Lock()
 	defer m.holder.mirrors.mu.Unlock()

@@ -24,10 +24,10 @@ var (
 // head is what precedes the datum and the answer in a record. Only the state changes later.
 type head struct {
 	state        state
-	checksum     uint32 // of all that follows it in the record
+	checksum     uint32 // covers the rest of the record
 	secret       uint64
 	at           int64
-	data, answer uint32 // their lengths
+	data, answer uint32 // lengths of the datum and the answer
 }
 
 func (h head) size() int64 { return headSize + int64(h.data) + int64(h.answer) }
@@ -35,7 +35,7 @@ func (h head) size() int64 { return headSize + int64(h.data) + int64(h.answer) }
 // recordSize returns the size of an entry's record.
 func (e Entry) recordSize() int64 { return headSize + int64(len(e.Data)) + int64(len(e.Answer)) }
 
-// readHead decodes the head of a record that may have some bytes.
+// readHead decodes the head of a record, which must fit in room bytes.
 func readHead(b []byte, room int64) (h head, valid bool) {
 	le := binary.LittleEndian
 	h = head{state(b[0]), le.Uint32(b[1:]), le.Uint64(b[5:]), int64(le.Uint64(b[13:])), le.Uint32(b[21:]), le.Uint32(b[25:])}
@@ -66,13 +66,13 @@ func recordKey(position int64, secret uint64) (k Key) {
 // segment is a part of the log. Positions count the bytes of all segments that there have been.
 type segment struct {
 	file        *os.File
-	start, end  int64 // positions
+	start, end  int64 // positions in the log
 	next        int64 // the position of the first record that pop has not passed
 	first, last int64 // the times of its oldest and its newest record
 	waiting     int   // records that are not taken
 	dirty       bool  // whether the file has changed since it was synced
 
-	// These turn the time in a record into that of its entry; see timeOf.
+	// These fields convert the time in a record to the time of its entry; see timeOf.
 	earliest, latest int64
 	shift            int64
 	final            int64 // the time in the last record that load has read

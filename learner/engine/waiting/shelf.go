@@ -11,7 +11,7 @@ type shelf struct {
 	disk   disk
 }
 
-// add keeps some entries. Those on disk get other keys, with the same secrets.
+// add stores entries. Entries that go to disk get new keys with the same secrets.
 func (s *shelf) add(entries []entry, now int64, timeout time.Duration) {
 	for len(entries) > 0 {
 		n := s.disk.add(entries, now, timeout)
@@ -23,7 +23,7 @@ func (s *shelf) add(entries []entry, now int64, timeout time.Duration) {
 	}
 }
 
-// adopt adds an entry of another store to an indexed shelf, unless that has received it before.
+// adopt adds an entry of another store to an indexed shelf, unless the shelf already has it.
 func (s *shelf) adopt(key Key, e Entry, now int64, timeout time.Duration) {
 	key = recordKey(0, key.secret())
 	if _, known := s.disk.locate(key.secret()); !known && s.memory.entries[key] == nil {
@@ -31,7 +31,7 @@ func (s *shelf) adopt(key Key, e Entry, now int64, timeout time.Duration) {
 	}
 }
 
-// advance returns the entry with a key as it was, unless it is from before a time, and raises its state.
+// advance returns the entry with key in its previous state, unless it is older than oldest, and raises its state.
 func (s *shelf) advance(key Key, oldest int64, to state) (Entry, bool) {
 	if s.disk.indexed {
 		key = recordKey(0, key.secret())
@@ -50,7 +50,7 @@ func (s *shelf) pop(oldest int64) (Entry, bool) {
 	return s.memory.pop(oldest)
 }
 
-// appendDue appends the entries of memory.due, those on disk first, until a list has a length.
+// appendDue appends the due entries (see memory.due), those on disk first, until list has the given length.
 func (s *shelf) appendDue(list []entry, length int, oldest int64) []entry {
 	for _, due := range [...]iter.Seq2[Key, Entry]{s.disk.due(oldest), s.memory.due(oldest)} {
 		for key, e := range due {
@@ -63,7 +63,7 @@ func (s *shelf) appendDue(list []entry, length int, oldest int64) []entry {
 	return list
 }
 
-// drop removes the entries that are from before a time or beyond the limits.
+// drop removes the entries that are older than oldest or exceed the limits.
 func (s *shelf) drop(oldest int64, lost *losses) {
 	for e, ok := s.memory.pop(oldest); ok; e, ok = s.memory.pop(oldest) {
 		lost.add(1, e.At <= oldest)

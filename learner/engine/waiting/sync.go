@@ -18,16 +18,16 @@ import (
 // A call that adds a prediction does not wait for the disk. One that marks, inherits or ends an entry makes a revision,
 // and is answered after Commit: without its change, the entry would get the wrong label, or count again.
 
-// durability is how much of a store is synced.
+// durability tracks how much of a store is synced to disk.
 type durability struct {
 	revision atomic.Uint64
-	hasty    bool // whether the end of an entry makes no revision
+	hasty    bool // whether ending an entry leaves the revision unchanged
 
 	dirtied chan struct{} // receives a value when there is something to sync
 
 	syncing sync.Mutex // taken before the store's lock
 	synced  atomic.Uint64
-	failure atomic.Pointer[error] // of the last sync that has failed
+	failure atomic.Pointer[error] // error of the last failed sync
 }
 
 // ending notes that an entry has been passed to the model.
@@ -66,8 +66,7 @@ func (s *Store) Commit() error {
 	return s.sync()
 }
 
-// AwaitUnsynced waits until Sync may have something to do, and reports whether that was before the end of ctx. Only one
-// goroutine may use it.
+// AwaitUnsynced waits until Sync may have something to do, and returns false if ctx ends first. Only one goroutine may use it.
 func (s *Store) AwaitUnsynced(ctx context.Context) bool { return wait.For(ctx, s.dirtied) }
 
 // Sync returns when all changes so far are on disk. The store can be used meanwhile.
@@ -95,7 +94,7 @@ func (s *Store) sync() error {
 	return nil
 }
 
-// atOnce runs some tasks side by side, so that a call waits for the disk only once.
+// atOnce runs tasks concurrently, so that a call waits for the disk only once.
 func atOnce(tasks []func() error) error {
 	errs := make([]error, len(tasks))
 	var running sync.WaitGroup
@@ -120,7 +119,7 @@ func (d *disk) touchDirectory() {
 	wait.Wake(d.dirtied)
 }
 
-// syncTasks returns what makes the changes since its last call durable. The tasks need no lock.
+// syncTasks returns the tasks that make all changes since its last call durable. The tasks need no lock.
 func (d *disk) syncTasks() (tasks []func() error) {
 	dir := d.dir
 	for _, s := range d.segments {
@@ -140,7 +139,7 @@ func (d *disk) syncTasks() (tasks []func() error) {
 	return tasks
 }
 
-// syncSegment syncs a file, or its removal if that has come first.
+// syncSegment syncs a segment's file or, if the file has been removed meanwhile, its directory.
 func syncSegment(f *os.File, dir string) error {
 	if err := files.Sync(f); !errors.Is(err, os.ErrClosed) {
 		return err
@@ -148,7 +147,7 @@ func syncSegment(f *os.File, dir string) error {
 	return syncDirectory(dir)
 }
 
-// syncDirectory syncs a directory, unless that has been deleted with all its entries.
+// syncDirectory syncs a directory, unless the directory has been deleted.
 func syncDirectory(dir string) error {
 	if err := files.SyncDir(dir); !errors.Is(err, os.ErrNotExist) {
 		return err

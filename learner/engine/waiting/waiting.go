@@ -20,10 +20,10 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/wire"
 )
 
-// Member is the member of configurations that says for how many seconds predictions wait.
+// Member is the configuration key that sets how many seconds predictions wait for their labels.
 const Member = "label_timeout"
 
-// DefaultTimeout applies without Member.
+// DefaultTimeout is the label timeout if the configuration lacks Member.
 const DefaultTimeout = time.Hour
 
 const maxSeconds = 366 * 24 * 3600
@@ -67,9 +67,9 @@ type Store struct {
 	mu        sync.Mutex
 	aligned   time.Time // when the times of the entries last agreed with the wall clock, or zero; see now
 	server    wire.Issuer
-	shelf     // of the entries whose ids the store has issued
+	shelf     // the entries whose ids this store issued
 	inherited shelf
-	copies    shelf // of a challenger: its answers to the predictions of the current model
+	copies    shelf // a challenger's answers to the current model's predictions
 	lost      losses
 	late      late
 	feed      feed
@@ -84,7 +84,7 @@ type Store struct {
 // losses counts the entries that were removed without a label or reward.
 type losses struct {
 	expired   int
-	displaced int // before their time, for lack of room
+	displaced int // removed early for lack of room
 }
 
 func (l *losses) add(n int, overdue bool) {
@@ -125,7 +125,7 @@ func (k Key) position() int64 { return int64(binary.BigEndian.Uint64(k[:])) }
 // secret returns the random part of a key.
 func (k Key) secret() uint64 { return binary.BigEndian.Uint64(k[8:]) }
 
-// KeyOf returns the key of an id, which is zero if that is not valid.
+// KeyOf returns the key of id, or the zero key if id is invalid.
 func KeyOf(id string) (k Key) {
 	if text := wire.PredictionKey(id); len(text) == 2*len(k) {
 		if _, err := hex.Decode(k[:], []byte(text)); err == nil {
@@ -142,15 +142,15 @@ func (s *Store) SetMember(id string) {
 	s.server.Member = id
 }
 
-// The suffixes of the directories beside that of a store's own entries.
+// Suffixes of the sibling directories of the directory with a store's own entries.
 const (
 	inheritedSuffix = "-inherited"
 	copiesSuffix    = "-copies"
 	labelsSuffix    = "-labels"
 )
 
-// Open continues with the entries in a directory and its siblings, and keeps further ones there. It must be called after the
-// journal's replay, which may clear the store.
+// Open loads the entries in dir and its siblings, and stores new entries there. It must be called after the journal's
+// replay, which may clear the store.
 func (s *Store) Open(dir string, log *slog.Logger) error {
 	defer wait.Wake(s.added)
 	s.mu.Lock()
@@ -196,7 +196,7 @@ const (
 	taken
 )
 
-// find is like shelf.advance for the entry with an id, on whichever shelf that is.
+// find is like shelf.advance, but looks for id on whichever shelf has it.
 func (s *Store) find(id string, oldest int64, to state) (Entry, bool) {
 	key := KeyOf(id)
 	if strings.HasPrefix(id, copyPrefix) {
@@ -231,7 +231,7 @@ func (s *Store) Take(id string) (Entry, error) {
 	return Entry{}, ErrUnknown
 }
 
-// Peek returns the entry with an id, which must not be changed, even if it is overdue.
+// Peek returns the entry with an id, even if it is overdue. The caller must not modify the entry.
 func (s *Store) Peek(id string) (Entry, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -260,7 +260,7 @@ func (s *Store) Settle(key Key) (Entry, bool) {
 	return s.advance(key, never, settled)
 }
 
-// Stored passes the entries on disk that are not inherited to a function, the oldest first. That must not use the store.
+// Stored calls yield for each entry on disk that is not inherited, oldest first. yield must not use the store.
 func (s *Store) Stored(yield func(Key, Entry)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -275,7 +275,7 @@ func (s *Store) Clear() {
 		return
 	}
 
-	s.mirrors.clear() // first, so that none is taken over afterwards
+	s.mirrors.clear() // clear mirrors first, so that none is taken over afterwards
 	s.mu.Lock()
 	for _, x := range s.shelves() {
 		x.clear()
@@ -324,7 +324,7 @@ func (s *Store) Expired(n int) (expired []Entry) {
 	return expired
 }
 
-// drop removes what is too old or too much.
+// drop removes the entries that are too old or exceed the limits.
 func (s *Store) drop(oldest int64) {
 	if s.keeps {
 		return

@@ -18,7 +18,7 @@ var (
 // root may read the memory and the files of every process, so refusing it would protect nothing.
 const root = 0
 
-// socket is what the kernel knows about one.
+// socket is the owner and inode of a socket, as the kernel reports them.
 type socket struct{ uid, inode uint64 }
 
 // Verify returns an error unless the other end of a TCP connection belongs to the account of this process, or to root.

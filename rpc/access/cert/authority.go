@@ -117,14 +117,13 @@ type Subject struct {
 	// Addrs are addresses of a node, for programs that verify them, such as curl
 	// and etcdctl. The cluster's own processes do not.
 	Addrs []net.IP
-	Hosts []string // host names, likewise
+	Hosts []string // host names, for the same purpose as Addrs
 
-	Address string // the one of these at which other nodes reach it; not part of the certificate
+	Address string // the address or host name at which other nodes reach it; not part of the certificate
 }
 
-// Issue issues a certificate for the key in a request that NewRequest has made, and
-// returns it as PEM. A node's is followed by that of the authority, so that machines
-// that join can compare it with the one in their token.
+// Issue issues a certificate for the key in a request that NewRequest has made, and returns it as PEM. A node's
+// certificate is followed by the authority's, which joining machines compare with the one in their token.
 func (a *Authority) Issue(request []byte, s Subject, lifetime time.Duration) ([]byte, error) {
 	block, _ := pem.Decode(request)
 	if block == nil {

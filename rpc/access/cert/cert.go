@@ -1,11 +1,10 @@
 // Package cert has the certificates by which the processes of a cluster recognize
 // each other.
 //
-// A Folder has the certificate of a node and of the authority that issued it. The
-// first DNS name in a node's certificate is the name of the cluster. All nodes have
-// it, and no other caller does. It replaces the host name when a server's
-// certificate is verified, so certificates stay valid when machines get other
-// addresses. Callers that are no nodes have a certificate with a role instead, or none.
+// A Folder has the certificate of a node and of the authority that issued it. The first DNS name in a node's
+// certificate is the name of the cluster. All nodes have it, and no other caller does. It replaces the host name when a
+// server's certificate is verified, so certificates stay valid when machines get other addresses. Callers that are not
+// nodes have a certificate with a role instead, or none.
 //
 // An Authority issues certificates for a cluster without a PKI of its own.
 package cert
@@ -45,12 +44,12 @@ const (
 // Node is the role of a node of the cluster.
 const Node = "node"
 
-// Caller is who is at the other end of a connection.
+// Caller identifies the peer of a connection.
 type Caller struct {
 	Name string // from the certificate
 	Role string // Node, or the certificate's organizational unit: query, read, write or admin
 
-	Models token.Models // to which a token limits the caller
+	Models token.Models // the models to which a token limits the caller
 }
 
 // checkPeriod is how often a Folder looks for changed files, while it is in use.
@@ -75,7 +74,7 @@ type stamp struct {
 	size    int64
 }
 
-// state is the content of the files. It does not change.
+// state is an immutable snapshot of the folder's files.
 type state struct {
 	cluster string
 	leaf    *x509.Certificate
@@ -146,7 +145,7 @@ func (f *Folder) ServerHTTP1() *tls.Config {
 	}
 }
 
-// Client returns the configuration for connecting to nodes of the cluster, or nil if f is.
+// Client returns the configuration for connecting to nodes of the cluster, or nil if f is nil.
 func (f *Folder) Client() *tls.Config {
 	if f == nil {
 		return nil
@@ -170,7 +169,7 @@ func (f *Folder) Dialer(dial func(ctx context.Context, addr string) (net.Conn, e
 	return f.DialerOffering(nil, dial)
 }
 
-// DialerOffering is like Dialer, and offers some protocols in the handshake (ALPN).
+// DialerOffering is like Dialer, and offers the given protocols in the handshake (ALPN).
 func (f *Folder) DialerOffering(protocols []string, dial func(ctx context.Context, addr string) (net.Conn, error),
 ) func(context.Context, string) (net.Conn, error) {
 	if f == nil {

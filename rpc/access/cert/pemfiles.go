@@ -7,8 +7,8 @@ import (
 
 // PEMFiles are the files with which a client connects to another program's servers, such as Kafka or ZooKeeper.
 type PEMFiles struct {
-	// Each of these reads a file, or is nil. Without CA, the system's authorities are trusted. Without Cert, the client
-	// has no certificate. Without Key, the key is in the certificate's file.
+	// CA, Cert and Key each read a file, or are nil. Without CA, the system's authorities are trusted. Without Cert,
+	// the client has no certificate. Without Key, the key is in the certificate's file.
 	CA, Cert, Key func() ([]byte, error)
 
 	// NoAuthority is the error for a CA file without a certificate.

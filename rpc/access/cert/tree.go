@@ -2,11 +2,11 @@ package cert
 
 // Nodes of the coordination tree that say who may connect, and that a restore deletes.
 const (
-	// InvitationsPath has the invitations for machines. One in a backup may have been used since.
+	// InvitationsPath holds the invitations for machines. An invitation in a backup may have been used since the backup.
 	InvitationsPath = "/jubatus/access/invitations"
 
-	// GenerationPath has a random text. If that changes, agents know that the lists of tokens
-	// and certificates may have gone back in time.
+	// GenerationPath holds a random string. When it changes, agents know that the token and certificate lists may have
+	// been rolled back.
 	GenerationPath = "/jubatus/access/generation"
 )
 

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// CheckTime returns an error unless a certificate is valid at a time. Its text continues "the certificate".
+// CheckTime returns an error unless c is valid at now. The error text is worded to follow "the certificate".
 func CheckTime(c *x509.Certificate, now time.Time) error {
 	const format = "2006-01-02 15:04"
 	switch {
@@ -22,8 +22,7 @@ func CheckTime(c *x509.Certificate, now time.Time) error {
 	return nil
 }
 
-// Verify returns an error unless a certificate is valid now, and is of one of the authorities.
-// Both are in PEM.
+// Verify returns an error unless a certificate is valid now, and was issued by one of the authorities. Both are in PEM.
 func Verify(authorities, certificate []byte) error {
 	block, _ := pem.Decode(certificate)
 	if block == nil {

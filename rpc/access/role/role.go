@@ -6,7 +6,7 @@ type Role uint8
 
 // The roles. Package rpc/service exports their numbers, so these cannot change.
 const (
-	None  Role = iota // nothing
+	None  Role = iota // no methods
 	Read              // methods that change nothing
 	Write             // methods that change the model with new data
 	Admin             // methods that save, replace or delete a whole model, and start or stop servers

@@ -13,9 +13,9 @@ import (
 // Sizes of the buffers of a TLS connection.
 const (
 	minBuffer  = 4 << 10
-	busyBuffer = 64 << 10 // up to which full reads make the buffer grow; also what is encrypted at a time
+	busyBuffer = 64 << 10 // maximum size of a read buffer, and bytes encrypted at a time
 	smallReads = 64       // reads that need only a quarter of the buffer, after which it is replaced by a small one
-	headerSize = 5        // of a TLS record
+	headerSize = 5        // size of a TLS record header
 )
 
 // TLS is an encrypted connection that makes as few system calls as one without TLS:
@@ -29,13 +29,13 @@ type TLS struct {
 
 	writing sync.Mutex // guards the next four
 	w       *Writer
-	rest    []byte // encrypted
+	rest    []byte // encrypted bytes being written
 	sent    int    // bytes of rest that have been written
-	held    int    // bytes whose encryption ends in rest: the next write begins with them
+	held    int    // plaintext bytes already encrypted into rest; the next write begins with them
 
 	mu   sync.Mutex // guards the next two, which package tls uses on any goroutine
 	open bool       // the handshake is complete
-	out  []byte     // encrypted after rest
+	out  []byte     // encrypted bytes queued after rest
 }
 
 // NewTLS returns an encrypted connection over nc: a server's if the peer has already
@@ -61,7 +61,7 @@ func (t *TLS) Handshake(ctx context.Context) error {
 	return err
 }
 
-// State returns who is at the other end, after the handshake.
+// State returns the connection's TLS state after the handshake.
 func (t *TLS) State() tls.ConnectionState { return t.tls.ConnectionState() }
 
 // Read implements io.Reader. It returns all records that have arrived completely.
@@ -75,7 +75,7 @@ func (t *TLS) Read(b []byte) (int, error) {
 		more, err := t.tls.Read(b[n:])
 		n += more
 		if err != nil {
-			break // it is returned again next time, unless the record had no data
+			break // the next Read returns the error again, unless the record had no data
 		}
 	}
 	t.in.now = false
@@ -108,7 +108,7 @@ func (t *TLS) TryWrite(b []byte) (int, error) {
 	return t.write(b, t.w.TryWrite)
 }
 
-// write encrypts and writes b until how writes less than it should.
+// write encrypts b and writes it with the function how, stopping at the first short write.
 func (t *TLS) write(b []byte, how func([]byte) (int, error)) (n int, err error) {
 	for {
 		t.take()
@@ -133,7 +133,7 @@ func (t *TLS) write(b []byte, how func([]byte) (int, error)) (n int, err error) 
 	}
 }
 
-// take moves what was encrypted to t.rest, unless that has bytes to write.
+// take moves the encrypted bytes from t.out to t.rest, unless t.rest still has bytes to write.
 func (t *TLS) take() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -175,8 +175,7 @@ func (c below) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// SetWriteDeadline implements net.Conn. Package tls would prevent writing what it has
-// encrypted last.
+// SetWriteDeadline does nothing. The deadline that package tls sets on Close would keep its last record from being written.
 func (c below) SetWriteDeadline(time.Time) error { return nil }
 
 // Close implements net.Conn. It sends the end of the stream if that is possible at once.
@@ -203,7 +202,7 @@ type records struct {
 func (in *records) Read(b []byte) (int, error) {
 	for in.r == in.w || in.left == 0 && in.w-in.r < headerSize {
 		if in.now {
-			return 0, os.ErrDeadlineExceeded // after which package tls continues later
+			return 0, os.ErrDeadlineExceeded // package tls can resume reading after this error
 		}
 		if err := in.fill(in.from); err != nil {
 			return 0, err

@@ -49,7 +49,7 @@ func (w *Waker) tick() {
 	if w.idle >= idleTicks {
 		w.idle = 0
 		w.ticking.Store(false)
-		// A request may have arrived just before that.
+		// A request may have arrived just before ticking was cleared.
 		if !w.active.Load() || !w.ticking.CompareAndSwap(false, true) {
 			return
 		}

@@ -9,18 +9,18 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/outcome"
 )
 
-// Account is the memory of one owner. All but Refused must only be called by the owner,
-// one at a time. A nil Account has no limit.
+// Account tracks the memory of one owner, such as a connection. Only the owner may call its methods, except for
+// Refused, and not concurrently. A nil Account has no limit.
 type Account struct {
 	b         *Budget
 	waits     func() bool
 	interrupt func()
 	refused   atomic.Bool
 
-	// These are guarded by b.mu.
+	// b.mu guards the following fields.
 	serial uint64
 	size   int64
-	wanted int64     // while Acquire waits
+	wanted int64     // bytes that Acquire is waiting for
 	since  time.Time // when it was refused
 }
 
@@ -36,14 +36,14 @@ func (b *Budget) Account(waits func() bool, interrupt func()) *Account {
 	return &Account{b: b, waits: waits, interrupt: interrupt}
 }
 
-// Refused reports whether the owner must release all its memory, after refusing the
-// request that occupies it. That ends when it has.
+// Refused reports whether the owner must release all its memory, after refusing the request that occupies it. The state
+// resets once the memory is released.
 func (a *Account) Refused() bool { return a != nil && a.refused.Load() }
 
 // Refusal returns the error for the request that occupies the memory.
 func (a *Account) Refusal() error { return a.b.refuse(outcome.RequestBusy) }
 
-// Add counts n bytes that exist already, or no longer if n < 0.
+// Add counts n bytes that are already allocated, or releases -n bytes if n is negative.
 func (a *Account) Add(n int) {
 	if a == nil {
 		return
@@ -53,7 +53,7 @@ func (a *Account) Add(n int) {
 	a.add(int64(n))
 }
 
-// add is Add with the lock.
+// add is like Add, but the caller holds the lock.
 func (a *Account) add(n int64) {
 	b := a.b
 	if a.size == 0 && n > 0 {
@@ -79,9 +79,8 @@ func (a *Account) Close() {
 	a.add(-a.size)
 }
 
-// Acquire waits until there are n more bytes for a request that is arriving. The error is
-// an ErrFull if the request is refused, and otherwise the context's. If repeating the request
-// would not help, it is also an outcome.TooLarge.
+// Acquire waits until there are n more bytes for a request that is arriving. The error is an ErrFull if the request is
+// refused, and otherwise the context's. If retrying the request would not help, it is also an outcome.TooLarge.
 func (a *Account) Acquire(ctx context.Context, n int) error {
 	if a == nil {
 		return nil
@@ -111,7 +110,7 @@ func (a *Account) Acquire(ctx context.Context, n int) error {
 	if a.size == 0 {
 		a.refused.Store(false)
 	}
-	isResult := a.waits == nil // its call has been executed
+	isResult := a.waits == nil // the result of a call that has already been executed
 	// Idle connections keep some memory, so a request that needs nearly all of it would be refused again.
 	needsNearlyAll := a.size+more > b.limit-b.limit/4
 	switch {

@@ -31,10 +31,10 @@ var ErrFull error = outcome.NoMemory
 type Budget struct {
 	limit   int64
 	refused atomic.Uint64
-	used    atomic.Int64 // changes with mu
+	used    atomic.Int64 // modified only with mu held
 
 	mu       sync.Mutex
-	accounts map[*Account]struct{} // that have or want memory
+	accounts map[*Account]struct{} // the accounts that hold or want memory
 	shared   map[shared]int        // how many replies have a part
 	serial   uint64
 	waiting  bool
@@ -48,14 +48,13 @@ func New(limit int64) *Budget {
 	}
 }
 
-// Stats are the figures of a Budget in bytes, and how many requests and replies were
-// refused for lack of memory.
+// Stats are the sizes of a Budget in bytes, and the number of requests and replies refused for lack of memory.
 type Stats struct {
 	Used, Limit int64
 	Refused     uint64
 }
 
-// Stats returns the present figures.
+// Stats returns the current metrics.
 func (b *Budget) Stats() Stats {
 	if b == nil {
 		return Stats{}
@@ -63,7 +62,7 @@ func (b *Budget) Stats() Stats {
 	return Stats{Used: b.used.Load(), Limit: b.limit, Refused: b.refused.Load()}
 }
 
-// Add counts n bytes that exist already, or no longer if n < 0.
+// Add counts n bytes that are already allocated, or releases -n bytes if n is negative.
 func (b *Budget) Add(n int) {
 	if b == nil || n == 0 {
 		return
@@ -73,7 +72,7 @@ func (b *Budget) Add(n int) {
 	b.add(int64(n))
 }
 
-// add is Add with the lock.
+// add is like Add, but the caller holds the lock.
 func (b *Budget) add(n int64) {
 	b.used.Add(n)
 	if n < 0 && b.waiting {
@@ -98,7 +97,7 @@ func (b *Budget) Reply(n int) error {
 	return b.reply(int64(n))
 }
 
-// reply is Reply with the lock.
+// reply is like Reply, but the caller holds the lock.
 func (b *Budget) reply(n int64) error {
 	switch {
 	case n <= Small:

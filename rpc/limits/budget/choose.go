@@ -10,12 +10,11 @@ type request struct {
 	account *Account
 	serial  uint64 // lower for older ones
 	size    int64
-	wanted  int64 // more bytes, for which it waits
+	wanted  int64 // additional bytes that the request waits for
 	waits   bool  // the others must make room for it
 }
 
-// fits reports whether n more bytes may be used, after which all accounts together have
-// used.
+// fits reports whether n more bytes may be allocated. used is the total of all accounts, including the n bytes.
 func fits(limit, used, n int64) bool {
 	if n > Small {
 		limit -= limit / 8

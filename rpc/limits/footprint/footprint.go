@@ -35,7 +35,7 @@ type Limit struct {
 	free *semaphore.Weighted
 }
 
-// NewLimit returns a limit of some bytes, or nil for 0.
+// NewLimit returns a limit of size bytes, or nil if size is 0.
 func NewLimit(size int64) *Limit {
 	if size == 0 {
 		return nil
@@ -92,8 +92,8 @@ func Estimate(m *service.Method, args mpack.Reader) int64 {
 type walk struct {
 	r mpack.Reader
 
-	data, values             int64 // so far, and in the present chunk
-	mostValues, mostFeatures int64 // in a chunk, and in a datum
+	data, values             int64 // number of data so far, and of values in the current chunk
+	mostValues, mostFeatures int64 // maximum values in a chunk, and features in a datum
 }
 
 // value reads a value, and reports whether it has the type.

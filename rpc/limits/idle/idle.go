@@ -1,5 +1,5 @@
-// Package idle has the time limits that keep a call from crossing a server's idle timeout. The server
-// does not execute such a call, but the client cannot know that, and so cannot retry an update.
+// Package idle has the time limits that keep a call from racing with a server's idle timeout. The server does not
+// execute such a call, but the client cannot know that, and so cannot retry an update.
 package idle
 
 import (

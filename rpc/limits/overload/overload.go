@@ -16,9 +16,9 @@ import (
 )
 
 const (
-	// threshold is by how many the abandoned queries of an overloaded model outnumber the answered ones.
+	// threshold is the excess of abandoned over answered queries at which a model counts as overloaded.
 	threshold = 16
-	// memory is for about how long these queries count.
+	// memory is roughly how long abandoned and answered queries count toward the threshold.
 	memory = 10 * time.Second
 	// minWindow is the number of queries that an overloaded model may always have in flight.
 	minWindow = 6
@@ -40,7 +40,7 @@ type Gate struct {
 	active atomic.Bool // whether there are models, so that a query usually needs no lock
 
 	mu     sync.Mutex
-	models map[uint64]*model // those whose callers have recently left
+	models map[uint64]*model // the models with recently abandoned queries
 	swept  time.Time
 }
 
@@ -135,10 +135,10 @@ func (g *Gate) sweep(now time.Time) {
 }
 
 type model struct {
-	excess   float64 // abandoned queries minus answered ones, within about the time of memory
-	answers  float64 // within about the time of delay
+	excess   float64 // abandoned minus answered queries, over roughly the period memory
+	answers  float64 // answered queries, over roughly the period delay()
 	aged     time.Time
-	patience time.Duration // of the last caller that has stopped waiting
+	patience time.Duration // how long the last caller that gave up had waited
 
 	running int       // admitted tickets
 	waiting list.List // of *Ticket, the newest last

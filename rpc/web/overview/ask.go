@@ -14,14 +14,13 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// patience is how long a process may take to answer. With the pause between two
-// questions, it must be less than two seconds.
+// patience is how long a process may take to answer. With the pause between two polls, it must be less than two seconds.
 const patience = 800 * time.Millisecond
 
-// question is for one process.
+// question is a request for the activity report of one process.
 type question struct {
 	activity.Process
-	since float64 // until when its activity is known
+	since float64 // the time up to which the process's activity is known
 }
 
 // answer is a process's report, or why there is none.
@@ -81,8 +80,7 @@ func (w *watch) ask(ctx context.Context, q question) (*activity.Report, error) {
 	return report, nil
 }
 
-// askOriginal returns what a process of the original reports: it does not have the
-// method, but it has answered.
+// askOriginal builds a report for a process of the original Jubatus, which answers but lacks the method get_activity.
 func (w *watch) askOriginal(q question, call func(method string, params []byte) ([]byte, error)) *activity.Report {
 	report := &activity.Report{Metrics: activity.Metrics{Active: q.Active}}
 	method := map[string]string{activity.Server: "get_status", activity.Proxy: "get_proxy_status"}[q.Kind]

@@ -25,7 +25,7 @@ const (
 // state is what is known of a cluster. It changes only with update.
 type state struct {
 	cluster   activity.Cluster
-	serving   activity.Cluster    // in which the known servers are registered; a promotion changes its name
+	serving   activity.Cluster    // the cluster in which the known servers are registered; a promotion changes it
 	processes map[string]*process // by address
 	rounds    []*mixRound         // oldest first
 	log       []Line              // oldest first
@@ -34,7 +34,7 @@ type state struct {
 // process is what is known of one process.
 type process struct {
 	Process
-	until    float64 // by its own clock: its activity until then is known
+	until    float64 // its activity is known up to this time, by its own clock
 	answered float64 // when it answered last; 0: never
 	lost     bool    // it was registered when it stopped answering, so it has not left
 	removed  bool    // its machine was removed, so it has left even while it is registered
@@ -84,7 +84,7 @@ func (s *state) questions(members []activity.Process) []question {
 // clusters, each process has its turn every few seconds.
 const atOnce = 200
 
-// part returns the questions for a turn.
+// part returns the subset of the questions to ask in the given polling round.
 func part(all []question, turn int) []question {
 	turns := (len(all) + atOnce - 1) / atOnce
 	if turns <= 1 {
@@ -229,8 +229,7 @@ func (s *state) children(answers []answer) map[string]activity.Child {
 	return all
 }
 
-// addLost adds servers that were lost before anyone looked. They are asked from now
-// on, because they may have started again.
+// addLost adds servers that were lost before the watch began. They are polled from now on, because they may have restarted.
 func (s *state) addLost(answers []answer) {
 	for _, a := range answers {
 		if a.err != nil {
@@ -303,7 +302,7 @@ type mixRound struct {
 	Round
 	id    uint32
 	seen  float64
-	shown bool // in a view
+	shown bool // whether a view has included the round
 }
 
 // join adds what a server reports of a MIX.

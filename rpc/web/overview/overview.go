@@ -38,7 +38,7 @@ type Settings struct {
 	Problem func(context.Context, activity.Cluster) string
 	// Risks returns the warnings of "jubatus cluster check", for all models. It may take seconds, and may be nil.
 	Risks func(context.Context) []activity.Risk
-	// Versions returns those of a model in ascending order, and when it was replaced. It may take seconds, and may be nil.
+	// Versions returns a model's versions in ascending order, and its replacements. It may take seconds, and may be nil.
 	Versions func(context.Context, activity.Cluster) ([]activity.Version, []activity.Replacement)
 	// Conditions is like Problem for all models, given the selected one. It takes precedence, and may be nil.
 	Conditions func(context.Context, activity.Cluster) []activity.Condition
@@ -60,7 +60,7 @@ type Options struct {
 	Settings
 	Kind    string           // activity.Server, Proxy or Agent
 	Addr    func() string    // where others reach this process; must be set
-	Cluster activity.Cluster // of a server; a proxy has only a type, and an agent neither
+	Cluster activity.Cluster // a server's cluster; only the type for a proxy, and empty for an agent
 
 	// Clusters returns the clusters that can be looked at. By default, that is
 	// only Cluster.
@@ -72,7 +72,7 @@ type Options struct {
 	Counted  func(method string) bool                 // whether calls of a method are counted; by default, all are
 	Metrics  func(context.Context, *activity.Metrics) // sets what this package cannot measure
 	Unshared func() uint64                            // examples learned since the last MIX
-	Rounds   func() []activity.Round                  // the latest ones, oldest first
+	Rounds   func() []activity.Round                  // the latest MIX rounds, oldest first
 	Lost     func() []activity.Loss                   // servers of the cluster that were lost lately
 }
 
@@ -122,7 +122,7 @@ func New(s *rpc.Server, o Options) *Reporter {
 	return n
 }
 
-// Start starts to record. It does not wait.
+// Start starts recording in the background.
 func (n *Reporter) Start() { n.wg.Go(func() { n.run(n.ctx) }) }
 
 // Close ends all that New and Start have started. Reports are still returned.

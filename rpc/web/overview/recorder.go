@@ -25,11 +25,11 @@ type recorder struct {
 
 	mu      sync.Mutex
 	samples []activity.Sample
-	moments [window + 1]moment // a ring; the latest is at index seconds
+	moments [window + 1]moment // a ring buffer, indexed by the field seconds
 	seconds int
 }
 
-// moment has the totals at one time.
+// moment is a snapshot of the process's counters.
 type moment struct {
 	at    time.Time
 	cpu   time.Duration
@@ -79,7 +79,7 @@ func (r *recorder) report(ctx context.Context, since float64) *activity.Report {
 	a.Vitals = activity.OwnVitals()
 	a.Unshared, a.Memory = r.Unshared(), procinfo.Memory()
 	for _, round := range r.Rounds() {
-		// It may have been added some time after it happened.
+		// A round may be recorded some time after it happened, so reports overlap.
 		if round.At > since-overlap {
 			a.Rounds = append(a.Rounds, round)
 		}

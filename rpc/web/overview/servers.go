@@ -50,7 +50,7 @@ func (n *Reporter) CallServers(ctx context.Context, of activity.Cluster, method 
 	return results, nil
 }
 
-// dial connects to a process, and to this one in memory.
+// dial connects to a process. A connection to this process is made in memory.
 func (n *Reporter) dial(ctx context.Context, addr string) (net.Conn, error) {
 	if addr == n.Addr() {
 		return n.server.Dial(&net.TCPAddr{}, cert.Caller{Role: cert.Node})

@@ -9,8 +9,8 @@ type View struct {
 	// Self is the address of the process that has answered.
 	Self string `json:"self"`
 	activity.Cluster
-	Clusters  []activity.Cluster `json:"clusters"`  // that can be selected; the default is the first
-	Processes []Process          `json:"processes"` // without those that were stopped cleanly
+	Clusters  []activity.Cluster `json:"clusters"`  // the selectable clusters; the first is the default
+	Processes []Process          `json:"processes"` // excludes processes that were stopped cleanly
 	Rounds    []Round            `json:"rounds"`    // the last 64
 	Ensemble  *activity.Ensemble `json:"ensemble"`  // nil for a standalone server; of ZooKeeper, only addresses
 	Log       []Line             `json:"log"`       // the last 200 lines of all processes
@@ -35,7 +35,7 @@ type Process struct {
 	Addr  string       `json:"addr"`
 	Kind  string       `json:"kind"`
 	State string       `json:"state"`
-	Since float64      `json:"since"` // when it started or, if it is away, has answered last
+	Since float64      `json:"since"` // start time or, if it is away, time of its last answer
 	Error string       `json:"error"` // why it is away
 	Away  [][2]float64 `json:"away"`  // periods without an answer in the last ten minutes
 	activity.Metrics
@@ -50,8 +50,8 @@ type Round struct {
 	Took     float64  `json:"took"`
 	Bytes    int      `json:"bytes"`
 	Version  uint64   `json:"version"`
-	Examples uint64   `json:"examples"` // of all servers
-	Servers  []string `json:"servers"`  // that took part
+	Examples uint64   `json:"examples"` // total over all servers
+	Servers  []string `json:"servers"`  // the servers that took part
 }
 
 // Line is a line of a process's log.

@@ -14,16 +14,16 @@ import (
 )
 
 const (
-	period = time.Second // between two views
+	period = time.Second // interval between views
 	// linger is how long a cluster is still watched after the last listener has left.
 	linger = 10 * time.Second
 	// recheck is the time in which the end of a registration becomes known.
 	recheck = 150 * time.Millisecond
-	// ensemblePeriod is the time between two questions to the coordination service.
+	// ensemblePeriod is the interval at which the coordination service is polled.
 	ensemblePeriod = 2 * time.Second
 
-	maxListeners = 1000 // of a cluster
-	backlog      = 4    // views that a listener may be late
+	maxListeners = 1000 // per cluster
+	backlog      = 4    // number of views by which a listener may lag
 )
 
 // ErrBusy is the error for too many listeners.
@@ -51,14 +51,13 @@ type watch struct {
 	now        float64
 	full       []byte // the current view as JSON; nil until it is needed
 	listeners  map[*Listener]struct{}
-	used       time.Time // when there was a listener last
+	used       time.Time // when the watch last had a listener
 }
 
 // Listener receives the views of a cluster.
 type Listener struct {
-	// Views receives a view as JSON every second. The first one is complete, and of
-	// samples, rounds and log lines the others have only what is new. The channel is
-	// closed if the listener is too slow, or the process stops.
+	// Views receives a view as JSON every second. The first view is complete; later ones have only the new samples,
+	// rounds and log lines. The channel is closed if the listener is too slow, or the process stops.
 	Views <-chan []byte
 
 	views chan []byte
@@ -152,7 +151,7 @@ func (w *watch) run() {
 	defer asking.Wait()
 	ctx, cancel := context.WithCancel(w.node.ctx)
 	defer cancel()
-	known := make(chan struct{}) // closed when the coordination service is known
+	known := make(chan struct{}) // closed once the coordination service has answered
 	if w.node.Ensemble == nil {
 		close(known)
 	} else {

@@ -30,8 +30,8 @@ const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src
 // file is a file as browsers receive it.
 type file struct {
 	kind         string // the content type
-	tag          string // changes with the text
-	text, packed []byte // as it is, and with gzip
+	tag          string // the ETag, which changes with the text
+	text, packed []byte // uncompressed and gzipped
 }
 
 // needless matches the indentation and the comments of JavaScript and CSS, which browsers do not
@@ -69,7 +69,7 @@ var load = sync.OnceValue(func() map[string]file {
 	for _, e := range entries {
 		text, err := files.ReadFile(e.Name())
 		if err != nil {
-			panic(err) // likewise
+			panic(err) // cannot happen: the folder is embedded
 		}
 		text = shorten(e.Name(), text)
 		var packed bytes.Buffer

@@ -33,8 +33,8 @@ func Methods(s *service.Service) []service.Method {
 	return []service.Method{Discard}
 }
 
-// ID identifies an attempt. Its last byte is 0 if a client has chosen it, and numbers the attempts of a proxy for that call.
-// To discard a client's ID is to discard all of these. No attempt has the ID 0.
+// ID identifies an attempt. Its last byte is 0 if a client has chosen it, and numbers the attempts of a proxy for that
+// call. Discarding a client's ID also discards the proxy's attempts. No attempt has the ID 0.
 type ID uint64
 
 // MaxNumber is the highest number of a proxy's attempt.
@@ -67,7 +67,7 @@ func (id ID) AddTo(params []byte) (_ []byte, ok bool) {
 	return params, true
 }
 
-// Replace overwrites the ID that some params have.
+// Replace overwrites the ID in params, which must already have one.
 func (id ID) Replace(params []byte) {
 	var encoded [digits / 2]byte
 	binary.BigEndian.PutUint64(encoded[:], uint64(id))
@@ -91,7 +91,7 @@ func In(surplus []byte) ID {
 // maxPerCall is the largest number of IDs in a call of Discard.
 const maxPerCall = 1024
 
-// Params returns those of Discard.
+// Params returns the params for a call of Discard.
 func Params(model string, ids []ID) []byte {
 	params := mpack.AppendArrayHeader(mpack.AppendRaw(mpack.AppendArrayHeader(nil, 2), model), len(ids))
 	for _, id := range ids {

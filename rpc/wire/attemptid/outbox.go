@@ -19,7 +19,7 @@ const (
 
 // Destination is where IDs are discarded.
 type Destination struct {
-	Addr  string // of a server; empty for any gateway
+	Addr  string // a server's address; empty for any gateway
 	Model string
 }
 
@@ -33,7 +33,7 @@ type Outbox struct {
 
 	mu      sync.Mutex
 	waiting map[Destination][]ID // each key has a goroutine
-	idle    chan struct{}        // closed while there is none
+	idle    chan struct{}        // closed while waiting is empty
 }
 
 // NewOutbox returns an outbox, which must be closed. send makes one call of Discard.
@@ -90,7 +90,7 @@ func (o *Outbox) next(to Destination, n int) []ID {
 	return nil
 }
 
-// sendPatiently repeats a call until it has a final answer, and reports whether it has got one.
+// sendPatiently retries a call until it has a final answer, and reports whether it has got one.
 func (o *Outbox) sendPatiently(to Destination, batch []ID) (answered bool) {
 	ctx, cancel := context.WithTimeout(o.ctx, patience)
 	defer cancel()

@@ -91,7 +91,7 @@ func OneByOne(args mpack.Reader, n int) bool { return n > 1 && Wanted(args, 1) }
 // count is an encoded last argument of train. It asks a server that refuses an example how many it has learned.
 const count = "\xadjubatus:count"
 
-// WantsCount reports whether the encoded arguments of a call with a surplus one end with the request for Counted.
+// WantsCount reports whether the encoded arguments of a call end with the request for Counted.
 func WantsCount(args []byte) bool { return bytes.HasSuffix(args, []byte(count)) }
 
 // Counted adds the number of learned examples to the error of a call that has asked for it.

@@ -6,7 +6,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// A caller that saves all servers of a cluster gives each the same number; see saverecord.Call.
+// When a caller saves all servers of a cluster, it passes the same save number to each; see saverecord.Call.
 
 // saveMarker precedes the number, so that no other surplus argument is taken for one.
 const saveMarker = "jubatus:save"

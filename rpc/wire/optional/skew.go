@@ -15,7 +15,7 @@ var getColumns = func() *service.Method {
 	return m
 }()
 
-// SkewOfData returns the params of get_columns that ask how some encoded data differ from the examples.
+// SkewOfData returns the params of get_columns that ask how the encoded data differ from the examples.
 func SkewOfData(cluster string, data [][]byte) []byte {
 	b := mpack.AppendRaw(mpack.AppendArrayHeader(nil, 4), cluster)
 	b = mpack.AppendBool(mpack.AppendBool(b, true), true)

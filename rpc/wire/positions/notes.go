@@ -22,7 +22,7 @@ const (
 // IsNote reports whether a key of a Map is that of a note instead of a source.
 func IsNote(key string) bool { return strings.Contains(key, noteSeparator) }
 
-// Sources returns the sorted names of those with a position or a note.
+// Sources returns the sorted names of the sources that have a position or a note.
 func (m Map) Sources() []string {
 	var all []string
 	for key := range m {
@@ -33,13 +33,13 @@ func (m Map) Sources() []string {
 	return slices.Compact(all)
 }
 
-// note returns one of a source's present generation.
+// note returns the note of the given kind, if it belongs to the source's current generation.
 func (m Map) note(source, kind string) (Position, bool) {
 	p, found := m[source+kind]
 	return p, found && p.Generation == m[source].Generation
 }
 
-// AddNotes makes a request store some notes if its call succeeds.
+// AddNotes makes the request store notes if its call succeeds.
 func (r *Request) AddNotes(notes Map) {
 	for key, p := range notes {
 		r.Ranges = append(r.Ranges, Range{Source: key, From: p.Offset, To: p})
@@ -108,7 +108,7 @@ func (m Map) Cleared(source string) int64 {
 // Gap is a range of offsets that readers skip. It includes From, and excludes To.
 type Gap struct{ From, To int64 }
 
-// Gaps are those of one source, in any order.
+// Gaps are the gaps of one source, in any order.
 type Gaps []Gap
 
 // Contain reports whether an offset is in a gap.
@@ -133,7 +133,7 @@ func (m Map) AddGap(source string, generation uint64, g Gap) {
 	}
 }
 
-// Gaps returns those that a reader meets from a position of a source on.
+// Gaps returns the gaps that a reader encounters in a source, starting at the position from.
 func (m Map) Gaps(source string, from Position) (all Gaps) {
 	prefix := gapPrefix(source, from.Generation)
 	for key, end := range m {

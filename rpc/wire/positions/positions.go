@@ -21,7 +21,7 @@ import (
 type Position struct {
 	// Generation grows when a user moves the position, so that an earlier offset can supersede a later one.
 	Generation uint64
-	Offset     int64  // of the next record
+	Offset     int64  // offset of the next record
 	Since      string // the value of --since that has caused the last move, or ""
 }
 
@@ -51,7 +51,7 @@ func TopicOf(source string) string {
 // Map has positions by the names of their sources.
 type Map map[string]Position
 
-// News returns the positions of another map that this one lacks or that supersede its own.
+// News returns the positions in other that m lacks or that supersede those in m.
 func (m Map) News(other Map) Map {
 	news := Map{}
 	for source, p := range other {
@@ -62,7 +62,7 @@ func (m Map) News(other Map) Map {
 	return news
 }
 
-// Merge adds the news of another map.
+// Merge copies the new and later positions of other into m.
 func (m Map) Merge(other Map) { maps.Copy(m, m.News(other)) }
 
 // Append appends {source: [generation, offset, since]}.

@@ -10,7 +10,7 @@ import (
 
 // Request is the last argument of a call that learns records.
 type Request struct {
-	// Epoch is that of the State for which the records were chosen. With 0, the server checks nothing.
+	// Epoch is the epoch of the State for which the records were chosen. If it is 0, the server checks nothing.
 	Epoch  uint64
 	Ranges []Range
 	Steps  []Step // one for each example of the call
@@ -23,10 +23,10 @@ type Range struct {
 	To     Position
 }
 
-// Step is how far a call has come once an example is learned.
+// Step is the position that a call reaches once an example is learned.
 type Step struct {
 	Range  int   // an index of Ranges
-	Offset int64 // after the example's record
+	Offset int64 // the offset after the example's record
 }
 
 // Stale reports whether a model has passed the start of a range, so that it may have learned some of the records.
@@ -66,10 +66,10 @@ func (r Request) ReachedBy(examples int) Map {
 // call, so that a proxy need not decode the examples.
 const (
 	epochAt    = 0
-	affinityAt = 8  // a hash of the first source
-	sizeAt     = 16 // that of the ranges and the steps
+	affinityAt = 8  // offset of the hash of the first source
+	sizeAt     = 16 // offset of the size of the ranges and steps
 	tailSize   = 20 + len(marker)
-	headerSize = 5 // of the raw, which always has the longest form
+	headerSize = 5 // size of the raw's header, always in the longest form
 	raw32      = 0xdb
 )
 
@@ -109,7 +109,7 @@ func split(args []byte) (before, content, tail []byte) {
 // maxText limits the bytes in the texts of a range.
 const maxText = 1024
 
-// Cut returns the request that ends the arguments of a call with a surplus one, and the arguments before it. The
+// Cut splits a call's encoded arguments, which include a surplus argument, into the trailing request and the rest. The
 // request is nil if there is none.
 func Cut(args []byte) (r *Request, rest []byte, err error) {
 	rest, content, tail := split(args)
@@ -146,7 +146,7 @@ func Affinity(params []byte) []byte {
 	return nil
 }
 
-// Uncheck sets the epoch of the request in such params to 0, for the copy that a challenger receives.
+// Uncheck sets the epoch of the request at the end of params to 0, for the copy of a call that a challenger receives.
 func Uncheck(params []byte) {
 	if _, _, tail := split(params); tail != nil {
 		clear(tail[epochAt:affinityAt])

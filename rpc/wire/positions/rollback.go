@@ -29,7 +29,7 @@ func RolledBack(target, present Map, skip bool) Map {
 		}
 	}
 
-	// Skipped ranges behind the new positions stay as well, for a rollback that goes further back.
+	// Also keep the skipped ranges before the new positions, for a later rollback that goes further back.
 	for key, end := range present {
 		if strings.Contains(key, skippedNote) {
 			next.Merge(Map{key: end})
@@ -48,8 +48,8 @@ func RolledBack(target, present Map, skip bool) Map {
 	return next
 }
 
-// skippedNote is like gapNote for a range that a rollback has discarded. Readers ignore it. Each later rollback makes a
-// gap of it in its target's generation, unless that is a later one, in which a user has chosen another start.
+// skippedNote is like gapNote for a range that a rollback has discarded. Readers ignore it. Each later rollback turns
+// it into a gap in the target's generation, unless the user has since started a new generation at another offset.
 const skippedNote = "#skipped/"
 
 // addSkipped notes a discarded range of a source, unless it is empty.

@@ -7,7 +7,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// Example is an encoded element of the list of train.
+// Example is an encoded element of the list argument of train.
 type Example struct{ Head, Datum []byte }
 
 // Sample returns the examples of an encoded list that the request selects, in the order in which to answer them. Every

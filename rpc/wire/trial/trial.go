@@ -13,12 +13,12 @@ import (
 
 // Request is the last argument of a call.
 type Request struct {
-	// Seed and Limit select examples of train. Two servers with equal ones answer the same examples in the same
+	// Seed and Limit select examples of train. Two servers with equal values answer the same examples in the same
 	// order, although each may stop early.
 	Seed  uint64
 	Limit uint32
-	// ID is set in a copy. It is that of the other model's prediction: a copy of predict keeps its answer under this id,
-	// and a copy of train with one example is its label.
+	// ID is set in a call that is copied to the challenger, and is the id of the current model's prediction. A copied
+	// predict stores its answer under this id, and a copied train with one example supplies the label for it.
 	ID []byte
 }
 
@@ -33,8 +33,8 @@ var encodedMarker = mpack.AppendRaw(nil, marker)
 // The header of an array with up to 15 elements is one byte.
 const shortArray, maxShort = 0x90, 15
 
-// AddTo returns the params of a call with the request, and reuses their memory. Those with many surplus arguments
-// stay as they are.
+// AddTo returns the params of a call with the request, and reuses their memory. Params with too many surplus arguments
+// are returned unchanged.
 func (r Request) AddTo(params []byte) []byte {
 	if len(params) == 0 || params[0] < shortArray || params[0] >= shortArray+maxShort {
 		return params
@@ -44,8 +44,8 @@ func (r Request) AddTo(params []byte) []byte {
 	return append(mpack.AppendRaw(params, r.ID), encodedMarker...)
 }
 
-// Cut reverses AddTo for a method with some arguments besides the name, and reports whether there was a request.
-// If so, it has changed params.
+// Cut reverses AddTo, and reports whether there was a request, in which case it modifies params. arguments is the
+// number of the method's arguments after the cluster name.
 func Cut(params []byte, arguments int) (r Request, rest []byte, found bool) {
 	if !bytes.HasSuffix(params, encodedMarker) || params[0] > shortArray+maxShort {
 		return r, params, false
@@ -78,11 +78,11 @@ const (
 
 // Score is how well a model has answered one example.
 type Score struct {
-	None   bool    // whether it had no answer
+	None   bool    // whether the model had no answer
 	Loss   float64 // the log loss of a classifier, or the absolute error
 	Weight float64
-	Label  []byte // of a classifier's example
-	Right  bool   // whether that was the answer
+	Label  []byte // the example's label, for a classifier
+	Right  bool   // whether the model answered with Label
 }
 
 // Report is what a server adds to a result.
@@ -90,7 +90,7 @@ type Report struct {
 	Model   uint64 // see ModelID
 	Measure Measure
 	Scores  []Score
-	Datum   []byte // of a label's prediction; nil for other methods
+	Datum   []byte // the predicted datum, for the method label; otherwise nil
 }
 
 // ModelID returns a number that changes when a cluster's model is replaced or gets another configuration.

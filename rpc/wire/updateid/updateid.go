@@ -74,8 +74,8 @@ func Read(args []byte) (t Tag, ok bool) {
 	return t, true
 }
 
-// Split divides the params of a call, whose method declares some number of arguments after the cluster's name. It returns
-// the encoded name and declared arguments, and all that follows them.
+// Split divides the params of a call, whose method declares the given number of arguments after the cluster's name. It
+// returns the encoded name and declared arguments, and all that follows them.
 func Split(params []byte, declared int) (known, surplus []byte) {
 	r := mpack.NewReader(params)
 	d := mpack.Decode(&r)

@@ -43,7 +43,7 @@ func NewProcessor(clock ProcessorClock) *Processor {
 	return p
 }
 
-// Begin records the beginning of a call, whose arguments have some size. End must follow, with the same class and size.
+// Begin records the start of a call whose arguments have size bytes. End must follow, with the same class and size.
 func (p *Processor) Begin(class Class, source uint64, size int) {
 	kind := p.kindOf(class)
 	kind.traffic.Begin(source, size)

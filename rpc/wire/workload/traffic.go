@@ -19,7 +19,7 @@ type Traffic struct {
 	mu         sync.Mutex
 	sums       Sums
 	sampledAt  time.Time
-	unanswered int // bytes
+	unanswered int // bytes of the calls in progress
 
 	// leader is the source that has sent most bytes, if any has sent more than half. lead is the part of its bytes that
 	// those of the other sources have not canceled out. This is the majority vote of Boyer and Moore.
@@ -39,7 +39,7 @@ type Sums struct {
 	matched float64
 }
 
-// Begin records a call with arguments of some size. End must follow, before the caller gets the answer.
+// Begin records a call whose arguments have size bytes. End must be called before the caller gets the answer.
 func (t *Traffic) Begin(source uint64, size int) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -82,7 +82,7 @@ func (t *Traffic) Sample(now time.Time) Sums {
 	return sums
 }
 
-// substantialShare is the share of the bytes from which on further servers could take over a useful part of the work.
+// substantialShare is the minimum share of the bytes that makes it worthwhile to move work to other servers.
 const substantialShare = 1.0 / 3
 
 // FromSeveralSources reports whether the calls were concurrent, and no source has sent nearly all of them. A client that

@@ -16,16 +16,16 @@ import (
 // Method takes no arguments, and returns an encoded Report.
 const Method = "__workload__"
 
-// Class says what the calls of a method have to do with the model's learning server.
+// Class says how the calls of a method relate to the model's learning server.
 type Class uint8
 
 // The classes.
 const (
 	Other      Class = iota // no server is better for these calls than another
-	Query                   // they should reflect the latest updates
-	Prediction              // their server later learns their labels
-	Choice                  // they are like predictions, but change the model, so they cannot be hedged
-	Update                  // their server learns from them
+	Query                   // the calls should reflect the latest updates
+	Prediction              // the server that answers later learns the label
+	Choice                  // like Prediction, but changes the model, so it cannot be hedged
+	Update                  // the server learns from the calls
 	Classes                 // the number of classes
 )
 

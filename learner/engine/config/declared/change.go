@@ -12,8 +12,9 @@ import (
 // This file decides whether a trained model can take the declarations of another configuration. Conflicts compares only the
 // configurations. If the model has no declaration for a column, the rest depends on what it has learned, which Misfits checks.
 
-// AcceptsGuesses reports whether a type of model with a configuration is edition 3's adaptive classifier or regression. Only these
-// accept the option "guessed". And only these can stop using a learned column: others have it in the rows or series that they store.
+// AcceptsGuesses reports whether typ and cfg describe edition 3's adaptive classifier or regression. Only these models
+// accept the option "guessed". They are also the only ones that can stop using a learned column, because other models
+// keep it in their stored rows or series.
 func AcceptsGuesses(typ string, cfg *config.Value) bool {
 	edition, numbered := cfg.Member("edition")
 	method, named := cfg.Member("method")
@@ -24,8 +25,7 @@ func AcceptsGuesses(typ string, cfg *config.Value) bool {
 	return supervised && automatic && numbered && edition.Int >= 3 && named && method.Str == "adaptive"
 }
 
-// Conflicts returns the keys of the columns whose declarations a trained model cannot change from those of one configuration to
-// those of another.
+// Conflicts returns the keys of the columns whose declarations a trained model cannot change from before to after.
 func Conflicts(typ string, before, after *config.Value) (keys []string) {
 	guesses := AcceptsGuesses(typ, after)
 	for _, p := range pairs(before, after) {
@@ -40,7 +40,7 @@ func Conflicts(typ string, before, after *config.Value) (keys []string) {
 func mayChange(before, after entry, guesses bool) bool {
 	_, insists := after.value.Member("guessed")
 	switch {
-	case after.ignores() && guesses: // to the weights, its values are missing
+	case after.ignores() && guesses: // the model treats the column's values as missing
 		return true
 	case before.NGrams != after.NGrams:
 		return false
@@ -60,15 +60,15 @@ func mayChange(before, after entry, guesses bool) bool {
 // ignores reports whether the user wants the column to have no effect.
 func (e entry) ignores() bool { return e.Kind == cell.Ignored && !e.Guessed }
 
-// isOpen reports whether a declaration leaves open what the model has learned of the column.
+// isOpen reports whether the model's use of the column cannot be determined from the declaration alone.
 func (e entry) isOpen() bool {
 	// An ignored input may have been learned before it was declared, or in spite of a guess. A target is never guessed.
 	ignoredInput := e.Kind == cell.Ignored && !e.Target
 	return e.value == nil || ignoredInput
 }
 
-// Covers reports whether the declaration of a column is also that of a key without one: of an element of the array, or of a member
-// of the ignored object.
+// Covers reports whether c's declaration also applies to an undeclared key: an element of the array c, or a member of
+// the ignored object c.
 func (c Column) Covers(key string) bool {
 	base := key[:cell.Base(key)]
 	if key == c.Key || base == c.Key {
@@ -77,12 +77,12 @@ func (c Column) Covers(key string) bool {
 	return c.Kind == cell.Ignored && !c.Guessed && !c.Target && slices.Contains(slices.Collect(cell.Parents(base)), c.Key)
 }
 
-// Added returns the user's declarations in a configuration that need the check of Misfits, for a model that has learned with another.
+// Added returns the user's declarations in after that Misfits must check, for a model that was trained with before.
 func Added(typ string, before, after *config.Value) (added []Column) {
 	guesses := AcceptsGuesses(typ, after)
 	for _, p := range pairs(before, after) {
 		old, next := p.first, p.second
-		dropped := next.ignores() && guesses // to the weights, its values are missing
+		dropped := next.ignores() && guesses // the model treats the column's values as missing
 		harmless := next.isGuess() || dropped || differInInferred(old, next)
 		if old.isOpen() && !harmless {
 			added = append(added, next.Column)
@@ -112,7 +112,7 @@ func Misfits(added []Column, columns []byte) error {
 	return d.Err()
 }
 
-// WithIgnored returns a configuration in which some columns are declared as ignored.
+// WithIgnored returns cfg with the columns in keys declared as ignored.
 func WithIgnored(cfg *config.Value, keys []string) *config.Value {
 	ignored := &config.Value{Kind: config.String, Str: cell.Ignored.String()}
 	columns := &config.Value{Kind: config.Object, Members: slices.Clone(members(cfg))}

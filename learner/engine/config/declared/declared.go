@@ -91,7 +91,7 @@ func Read(key string, v *config.Value) (Column, error) {
 	return c, nil
 }
 
-// setNotation sets the notation with a name, and reports whether the column's kind has that.
+// setNotation sets the named notation, and reports whether the column's kind supports it.
 func (c *Column) setNotation(name string) (ok bool) {
 	switch {
 	case c.numeric() || c.Target:
@@ -183,6 +183,6 @@ func encode(v any) string {
 	var b bytes.Buffer
 	e := json.NewEncoder(&b)
 	e.SetEscapeHTML(false)
-	e.Encode(v) //nolint:errcheck // strings, into memory
+	e.Encode(v) //nolint:errcheck // encoding strings to memory cannot fail
 	return string(bytes.TrimSpace(b.Bytes()))
 }

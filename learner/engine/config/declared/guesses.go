@@ -24,19 +24,19 @@ var YearRoundOffsets = []string{"-03:00", "+03:00"}
 // request or in another format means the same as its absence.
 const ZeroMark = "0"
 
-// isChosenZone reports whether a user has probably put a zone into a guess, for a model that has learned with another.
+// isChosenZone reports whether the guessed zone own was probably edited by a user, given the zone that the model learned with.
 func isChosenZone(own, learned *time.Location) bool {
 	if isOffset(own) || slices.Contains(SeasonalZones, own.String()) {
 		return isAlternative(own, learned)
 	}
 
-	// Offsets never suggest this name, but a Parquet file can have it. So it must look like a correction: of UTC, which
-	// says nothing about the local clock, or of a guess from one season.
+	// This zone name is never inferred from offsets, but can come from a Parquet file. So it counts only if it looks
+	// like a correction: either of UTC, which says nothing about local time, or of a guess based on one season.
 	return learned.String() == "UTC" || agreeInOneSeason(own, learned)
 }
 
-// isAlternative reports whether learn advises a zone in case its guess from the times of one season is wrong. It infers that
-// zone itself only if the times prove it.
+// isAlternative reports whether "jubatus learn" suggests zone as the alternative to guess, which it inferred from the
+// times of one season. The command infers zone itself only if the times prove it.
 func isAlternative(zone, guess *time.Location) bool {
 	if slices.Contains(YearRoundOffsets, guess.String()) {
 		return !isOffset(zone) && agreeInOneSeason(zone, guess)
@@ -46,7 +46,7 @@ func isAlternative(zone, guess *time.Location) bool {
 	return slices.Contains(SeasonalZones, guess.String()) && isOffset(zone) && !isPreferredOffset && agreeInOneSeason(zone, guess)
 }
 
-// isOffset reports whether a zone is UTC, or is named by its offset from that.
+// isOffset reports whether a zone is UTC or a fixed offset from UTC.
 func isOffset(zone *time.Location) bool {
 	name := zone.String()
 	return name == "UTC" || name[0] == '+' || name[0] == '-'
@@ -63,7 +63,7 @@ func agreeInOneSeason(a, b *time.Location) bool {
 	})
 }
 
-// omitsZeros reports whether a column has the mark that learn gives to rare ones.
+// omitsZeros reports whether a column has ZeroMark, which "jubatus learn" gives to rare columns.
 func (e entry) omitsZeros() bool {
 	return e.Kind == cell.Number && slices.Contains(e.Missing, ZeroMark)
 }

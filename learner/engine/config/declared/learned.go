@@ -15,7 +15,7 @@ func Compatible(a, b *config.Value) bool {
 	return !slices.ContainsFunc(pairs(a, b), func(p pair) bool { return !differInInferred(p.first, p.second) })
 }
 
-// differInInferred is Compatible for one column.
+// differInInferred is like Compatible for one column.
 func differInInferred(x, y entry) bool {
 	guesses := x.isGuess() && y.isGuess()
 	times := x.Kind == cell.Time && y.Kind == cell.Time && slices.Equal(x.Missing, y.Missing) // so that users can adopt a guess
@@ -46,7 +46,7 @@ func OtherZones(a, b *config.Value) (keys []string) {
 	return keys
 }
 
-// Resolve returns a server's configuration with the columns by which it reads a model that has learned with another.
+// Resolve returns the server's configuration own, with the columns to use for a model that was trained with learned.
 // guesses reports whether the server's method accepts the option "guessed".
 func Resolve(own, learned *config.Value, guesses bool) *config.Value {
 	choose := chooseUnmarked
@@ -81,8 +81,8 @@ func Unapplied(own, learned *config.Value, guesses bool) (keys []string) {
 	return keys
 }
 
-// WithNewTimes returns a model's configuration with the columns of times that only a server's declares, unless the model
-// has learned them without a declaration.
+// WithNewTimes returns the model's configuration learned, plus the time columns that only the server's configuration
+// own declares. It omits columns that the model has already learned without a declaration.
 func WithNewTimes(learned, own *config.Value, hasLearned func(key string) bool) *config.Value {
 	columns := &config.Value{Kind: config.Object, Members: slices.Clone(members(learned))}
 	for _, p := range pairs(learned, own) {
@@ -102,7 +102,7 @@ func WithColumnsOf(cfg, other *config.Value) *config.Value {
 	return cfg.Without("columns")
 }
 
-// chooseMarked returns the declaration of a column, or nil, if all that are not marked as guesses are the user's.
+// chooseMarked returns the declaration to use for a column, or nil. It assumes that all guesses are marked as such.
 func chooseMarked(own, learned entry) *config.Value {
 	if !own.isGuess() {
 		return own.value
@@ -133,8 +133,8 @@ func chooseGuessedTime(own, learned entry) *config.Value {
 	return learned.completed(own, "zone")
 }
 
-// chooseUnmarked is like chooseMarked if inferred declarations look like the user's. Only the model can say whether
-// it has learned a column as times. The configuration says how times are written, as far as it states that.
+// chooseUnmarked is like chooseMarked for methods in which inferred declarations look like the user's. Only the model can say
+// whether it has learned a column as times. The configuration says how times are written, as far as it states that.
 func chooseUnmarked(own, learned entry) *config.Value {
 	_, insists := own.value.Member("guessed")
 	switch {
@@ -155,7 +155,7 @@ type entry struct {
 // isGuess reports whether the user has not declared the column.
 func (e entry) isGuess() bool { return e.value == nil || e.Guessed }
 
-// completed returns the declaration with those of some options that only another one has.
+// completed returns e's declaration, plus any of the named options that only other has.
 func (e entry) completed(other entry, options ...string) *config.Value {
 	v := e.value
 	for _, name := range options {

@@ -8,7 +8,7 @@ import (
 )
 
 // ReadTarget reads a text as the target of a regression whose columns have the given JSON declarations. It returns no
-// numbers if the text is none, and several if it is ambiguous. example is a number in the model's notation.
+// numbers if the text is not a number, and several if it is ambiguous. example is a number in the model's notation.
 func ReadTarget(declarations [][]byte, text string) (numbers []float64, example string, err error) {
 	columns := make([]Column, len(declarations))
 	for i, declaration := range declarations {

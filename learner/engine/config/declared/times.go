@@ -4,7 +4,7 @@ import (
 	"regexp"
 )
 
-// These expressions match options. They do not match columns of the same names, because no kind is like their values.
+// These expressions match options of columns. They cannot match columns with the same names, whose values would be kinds.
 var (
 	zoneOption     = withComma(`"zone"\s*:\s*"[A-Z+-][^"]*"`)
 	notationOption = withComma(`"notation"\s*:\s*"(?:dmy|mdy|ymd|excel)"`)

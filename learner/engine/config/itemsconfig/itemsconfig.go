@@ -1,4 +1,4 @@
-// Package itemsconfig reads the options of the recommender "items". A stored model fits all their values.
+// Package itemsconfig reads the options of the recommender "items". A stored model is compatible with any of their values.
 package itemsconfig
 
 import (
@@ -14,7 +14,7 @@ const MemorySize = 2123456789
 type Options struct {
 	Repeats    bool // whether a user's own items are recommended, too
 	Timeline   bool // whether a model from before release 1.6.0 gets a timeline
-	DropsUsers bool // whether the least recently active ones are dropped at the memory limit
+	DropsUsers bool // whether the least recently active users are dropped at the memory limit
 }
 
 // Read returns the options in a block of parameters, which may be nil, and the block without them.
@@ -48,8 +48,8 @@ func hasMemorySize(settings *config.Value) bool {
 	return o.Int64("max_size") == MemorySize && o.Err() == nil
 }
 
-// split returns the options of a configuration, and the configuration without them. It leaves those of other methods and
-// invalid ones as they are.
+// split returns the options of a configuration, and the configuration without them. Invalid configurations and those of
+// other methods are returned unchanged.
 func split(cfg *config.Value) (Options, *config.Value) {
 	method, _ := cfg.Member("method")
 	parameter, _ := cfg.Member("parameter")

@@ -7,7 +7,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/service"
 )
 
-// The names in Go that are not the protocol's in another spelling.
+// Go names that cannot be derived from the protocol's names by changing the spelling.
 var (
 	structNames = map[string]string{
 		"id_with_score":       "RowScore",
@@ -92,8 +92,7 @@ func argumentName(f service.Field) string {
 	return unexported(f.Name)
 }
 
-// resultName returns the name of a method's result, which is not that of an
-// argument.
+// resultName returns a name for a method's result that differs from the names of its arguments.
 func resultName(m *service.Method) string {
 	name := unexported(m.Result.Name)
 	for _, a := range m.Args {

@@ -6,8 +6,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/service"
 )
 
-// basics are the types without elements: in Go, and the methods of encoder and
-// decoder for them.
+// basics maps each type without elements to its Go type and its encoder and decoder methods.
 var basics = map[service.Kind]struct{ typ, encoder, decoder string }{
 	service.String: {"string", "string", "String"},
 	service.Bool:   {"bool", "bool", "Bool"},

@@ -13,7 +13,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/outcome"
 )
 
-// The files, from the folder of package outcome.
+// The output files, relative to the folder of package outcome.
 const (
 	pythonFile = "../../../rpc/python/jubatus/common/_outcomes.py"
 	pageFile   = "../../../docs/errors.md"
