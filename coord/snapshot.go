@@ -14,12 +14,12 @@ import (
 
 // TreeReader is a Coordinator that can read whole subtrees.
 type TreeReader interface {
-	// ReadTrees returns the nodes at and below some roots by path, all at one moment. Those of the roots in namesOnly
-	// may lack their data. The error is errors.ErrUnsupported if the coordinator wraps one that is no TreeReader.
+	// ReadTrees returns the nodes at and below the given roots by path, as one consistent snapshot. Nodes under the roots in
+	// namesOnly may lack their data. The error is errors.ErrUnsupported if the underlying coordinator is not a TreeReader.
 	ReadTrees(ctx context.Context, withData, namesOnly []string) (map[string]Node, error)
 }
 
-// ReadTrees calls the method of a coordinator that is a TreeReader, and otherwise returns errors.ErrUnsupported.
+// ReadTrees calls c.ReadTrees if c is a TreeReader, and otherwise returns errors.ErrUnsupported.
 func ReadTrees(ctx context.Context, c Coordinator, withData, namesOnly []string) (map[string]Node, error) {
 	if r, ok := c.(TreeReader); ok {
 		return r.ReadTrees(ctx, withData, namesOnly)
@@ -27,8 +27,8 @@ func ReadTrees(ctx context.Context, c Coordinator, withData, namesOnly []string)
 	return nil, errors.ErrUnsupported
 }
 
-// Snapshot returns a coordinator that answers reads at and below some roots from memory, as they are now. For the roots in
-// namesOnly, that applies only to Children. It passes all other calls on, and is c itself if that is no TreeReader.
+// Snapshot returns a coordinator that answers reads at and below the given roots from an in-memory snapshot, and forwards all
+// other calls to c. For the roots in namesOnly, only Children uses the snapshot. If c is not a TreeReader, Snapshot returns c.
 func Snapshot(ctx context.Context, c Coordinator, withData, namesOnly []string) (Coordinator, error) {
 	nodes, err := ReadTrees(ctx, c, withData, namesOnly)
 	if errors.Is(err, errors.ErrUnsupported) {
@@ -66,7 +66,7 @@ type tree struct {
 	children map[string]map[string]bool
 }
 
-// within reports whether a path is at or below any of some roots.
+// within reports whether path is at or below any of roots.
 func within(path string, roots []string) bool {
 	return slices.ContainsFunc(roots, func(root string) bool { return path == root || strings.HasPrefix(path, root+"/") })
 }

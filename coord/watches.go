@@ -9,7 +9,7 @@ import (
 
 // This file merges the watches of several paths in the coordination tree.
 
-// Watches is a growing set of watches. One goroutine may use it.
+// Watches is a growing set of watches. It is not safe for concurrent use.
 type Watches struct {
 	// Changed receives when any of the paths may have changed, and also after one was added.
 	Changed chan struct{}

@@ -59,9 +59,8 @@ type backend struct {
 	// recoveredAt is when the server last became healthy, by the proxy's clock.
 	recoveredAt atomic.Int64
 
-	// readOnlyUntil is the time until which the server counts as unable to journal updates. probeValidUntil is the time
-	// until which an inactive server that has answered a probe is not probed again. Both are times of package
-	// monotonic, or 0.
+	// readOnlyUntil is the time until which the server counts as unable to journal updates. probeValidUntil is the time until
+	// which an inactive server that has answered a probe is not probed again. Both are values of clock.Monotonic, or 0.
 	readOnlyUntil   atomic.Int64
 	probeValidUntil atomic.Int64
 
@@ -80,14 +79,13 @@ type backend struct {
 	// label.
 	nearPredictionLimit atomic.Bool
 
-	// learningUntil is the time until which the server counts as working on its updates, even if it ends none. It is a
-	// time of package monotonic.
+	// learningUntil is the time until which the server counts as working on its updates, even if it finishes none. It
+	// is a value of clock.Monotonic.
 	learningUntil atomic.Int64
 
 	condition atomic.Uint32
 
-	// lastNeeded is when a call last used the server, or would have if it were healthy. It is a time of package
-	// monotonic.
+	// lastNeeded is when a call last used the server, or would have if it were healthy. It is a value of clock.Monotonic.
 	lastNeeded atomic.Int64
 
 	// mu guards the following fields, and serializes changes of condition.

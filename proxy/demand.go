@@ -9,8 +9,8 @@ import (
 
 // This file decides whether the calls of a model are too many for one server.
 
-// busyProcessors is the load above which one server would keep calls waiting. The load of some calls is the mean number
-// of processors that they need, on all servers of the model together.
+// busyProcessors is the load above which one server would keep calls waiting. The load of a set of calls is the mean
+// number of processors that they need, on all servers of the model together.
 const busyProcessors = 0.75
 
 const (
@@ -33,7 +33,7 @@ type loadSample struct {
 	// severalSources is set if the updates came from several sources at the same time. Only then can they be divided.
 	severalSources bool
 
-	// divisible is the same for the calls of all classes together. It is not set if most of them are one source's updates.
+	// divisible is like severalSources for the calls of all classes together. It is false if most are one source's updates.
 	divisible bool
 }
 
@@ -60,9 +60,9 @@ type loadEstimate struct {
 	updates, predictions, queries overload
 }
 
-// overload tracks how often some calls would have overloaded one server.
+// overload tracks how often a class of calls would have overloaded one server.
 type overload struct {
-	// share is the recent share of the time in which they did.
+	// share is the recent fraction of the time in which one server would have been overloaded.
 	share float64
 
 	// calmAt is the time of the last survey before the present overload began to build up.

@@ -37,12 +37,10 @@
 //
 // # Servers that fail
 //
-// A proxy notices that a server has failed some seconds before the
-// coordination service does. Clients need not wait for that: if a connection
-// is refused or lost, a call that only reads, or that was certainly not sent,
-// is repeated on another server. The failed server is avoided until a probe
-// reaches it or it registers again. A broadcast has to reach all servers, so
-// it fails if any of them fails.
+// A proxy notices that a server has failed some seconds before the coordination service does. Clients need not wait for
+// that: if a connection is refused or lost, a call that only reads, or that was certainly not sent, is retried on
+// another server. The failed server is avoided until a probe reaches it or it registers again. A broadcast has to reach
+// all servers, so it fails if any of them fails.
 //
 // A server that hangs, or whose host is disconnected, loses no connections. If
 // a server takes much longer than usual for a call that only reads, another one
@@ -57,10 +55,8 @@
 //
 // # Cost
 //
-// The goroutine that reads a client's calls also writes them to the servers'
-// connections, and the goroutine that reads a server's responses also writes
-// them to the clients' connections, with one write for everything that was
-// read. Calls from one client to one server share a connection and keep their
-// order, except those that are repeated. Responses are sent in the order of the
-// calls.
+// The goroutine that reads a client's calls also writes them to the servers' connections, and the goroutine that reads
+// a server's responses also writes them to the clients' connections, with one write for everything that was read. Calls
+// from one client to one server share a connection and keep their order, except those that are retried. Responses are
+// sent in the order of the calls.
 package proxy

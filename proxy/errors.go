@@ -70,7 +70,7 @@ func mayHaveExecuted(err error) bool {
 
 // markMaybeExecuted returns err with a text that tells the client that its call may have been executed.
 func markMaybeExecuted(err error) error {
-	if outcome.OfText(err.Error()).Effect == outcome.UnknownEffect { // it already says so
+	if outcome.OfText(err.Error()).Effect == outcome.UnknownEffect { // the error already says so
 		return err
 	}
 	return errors.New(err.Error() + outcome.Partial)

@@ -6,7 +6,7 @@ import "time"
 // from backendSet.clock.
 
 const (
-	// minHedgeDelay is the least time to wait for a server before another one is called, too.
+	// minHedgeDelay is the minimum time to wait for a server before another one is called, too.
 	minHedgeDelay = 20 * time.Millisecond
 	// hedgeShare is the share of all calls that may be hedged, and hedgeBurst is how many unused hedges can accumulate
 	// for a burst.

@@ -33,8 +33,7 @@ type trafficMirror struct {
 	// pendingCopies and pendingBytes are the number and the total size of the copies that are queued or in flight.
 	pendingCopies, pendingBytes atomic.Int64
 
-	// unansweredSince is when the first copy since the last successful one was queued, or 0. It is a time of package
-	// monotonic.
+	// unansweredSince is when the first copy since the last successful one was queued, or 0. It is a value of clock.Monotonic.
 	unansweredSince atomic.Int64
 }
 

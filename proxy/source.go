@@ -18,8 +18,8 @@ const (
 	// then, so its next one can go to any server.
 	sourceLifetime = 2 * time.Second
 
-	// newcomerMargin is how long before the last calm survey a source may have begun, and still count as a cause of the
-	// overload. That survey may have seen only the source's first calls.
+	// newcomerMargin is how long before the last survey without overload a source may have begun and still count as a
+	// cause of the overload. That survey may have seen only the source's first calls.
 	newcomerMargin = 2 * surveyInterval
 )
 
@@ -27,19 +27,19 @@ const (
 type source struct {
 	began, lastEnded time.Time
 
-	// unanswered counts its updates that the client has no answer to, including one that is being routed.
+	// unanswered counts the source's unanswered updates, including one that is being routed.
 	unanswered int
 
-	// pipelines is set once it has sent an update without waiting for the answer to the previous one.
+	// pipelines is set once the source has sent an update without waiting for the answer to the previous one.
 	pipelines bool
 
-	// onlyLabels is set while all its updates have been labels or rewards, which follow their predictions or choices.
+	// onlyLabels is set while all of the source's updates have been labels or rewards, which follow their predictions or choices.
 	onlyLabels bool
 
-	// server has got its latest example, choice or prediction. It is nil if there was none.
+	// server is the server that got the source's latest example, choice or prediction, or nil.
 	server *backend
 
-	// assigned is set if it has been given its server during an overload.
+	// assigned is set if the source was assigned its server during an overload.
 	assigned bool
 }
 
@@ -48,7 +48,7 @@ type sourceRoute uint8
 
 const (
 	toLearningServer sourceRoute = iota
-	toOwnServer                  // source.server
+	toOwnServer                  // the server in source.server
 	toLeastUsedServer
 )
 
@@ -164,7 +164,7 @@ func (c *cluster) serverFor(id uint64, class workload.Class, d *loadEstimate) *b
 		return nil
 	}
 
-	// A source keeps a server that only cannot take a prediction at the moment. That prediction alone goes elsewhere.
+	// A source keeps its server if that server is only unable to take predictions for now. Just this prediction goes elsewhere.
 	judged := class
 	if class == workload.Prediction {
 		judged = workload.Update
@@ -239,7 +239,7 @@ func (c *call) countAsUnanswered() {
 	}
 	t.calls.Begin(c.conn, c.counted.size)
 
-	// A consumer of a topic is no source here, because its key decides its server.
+	// A topic's consumer does not count as a source, because its key selects its server.
 	isLabel := c.m.Routing == service.Issuer
 	isConsumer := !isLabel && c.hasConsumerAffinityKey()
 	if isConsumer {

@@ -27,8 +27,7 @@ const (
 	firstSurveyWait = 100 * time.Millisecond
 	// workloadReportTimeout is how long a server may take to report its load.
 	workloadReportTimeout = time.Second
-	// workingLoad is the load of updates above which a server counts as working on them, and workingLifetime is for how
-	// long it then does.
+	// workingLoad is the update load above which a server counts as working on updates. workingLifetime is how long that lasts.
 	workingLoad     = 0.25
 	workingLifetime = 2 * surveyInterval
 )

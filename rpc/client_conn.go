@@ -192,7 +192,7 @@ func (c *Client) tryMarkInUse(expire time.Duration) bool {
 	return c.state != stateClosed && !c.retired
 }
 
-// Keep lets c's pool reuse it for a moment, however long its last call has taken. The caller has just had an answer.
+// Keep lets the pool reuse c for the duration moment, however long its last call took. The caller must have just had an answer.
 func (c *Client) Keep(moment time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

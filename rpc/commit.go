@@ -39,7 +39,7 @@ type commitQueue struct {
 	// size is the size of next and of the worker's batch. It is charged to Options.Memory.
 	size int
 
-	// working is set until the worker has found next empty.
+	// working is set until the worker goroutine finds the batch in the field next empty.
 	working bool
 }
 
@@ -88,7 +88,7 @@ func (c *conn) mayQueue(batch replyBatch) bool {
 	return fits && c.req.attached == nil
 }
 
-// queue copies batch to the replies that the background answers next. startCommits must follow.
+// queue copies batch to the replies that the background goroutine writes next. The caller must then call startCommits.
 func (c *conn) queue(batch replyBatch) {
 	c.s.opt.Memory.Add(batch.size())
 

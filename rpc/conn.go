@@ -57,7 +57,7 @@ type conn struct {
 	commits          commitQueue
 	broken           atomic.Bool
 
-	// writing is held by write, which the connection's goroutine and that of commits may call at the same time.
+	// writing is held by write, which the connection's goroutine and the commit goroutine may call concurrently.
 	writing  sync.Mutex
 	deadline writeDeadline
 

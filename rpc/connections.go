@@ -20,7 +20,7 @@ const (
 	// maxExcessConnections is how many connections above the limits may stay open to receive an error. Further ones are
 	// closed at once.
 	maxExcessConnections = 100
-	// excessLogInterval is the least time between two log lines about one address that exceeds a limit.
+	// excessLogInterval is the minimum time between two log lines about one address that exceeds a limit.
 	excessLogInterval = time.Minute
 )
 

@@ -3,9 +3,6 @@
 // does not decode params and results: both are MessagePack bytes, which package
 // mpack reads and writes.
 //
-// Other programs need only this package's errors, which rpc/client returns. The rest is an implementation detail of
-// Jubatus.
-//
 // A [Server] passes each [Request] to a [Handler] or an [AsyncHandler]. A [Client] is one connection to a server, and a
 // [Pool] keeps clients of many servers. The hardest part is pipelining: the replies on a connection must keep the order
 // of its requests, although asynchronous calls finish in any order and on any goroutine. A queue for each connection
@@ -59,10 +56,9 @@
 // sizes that a peer declares. If a connection receives anything but a request,
 // it is closed without a reply after all earlier requests have been answered.
 //
-// With Options.Access, each method requires a role, and each connection has one: that in
-// its certificate, of its address, or of a token that it presents with the method
-// authenticate. Package access decides. If the server has certificates, connections can
-// begin with a TLS handshake.
+// With Options.Access, each method requires a role, and each connection gets a role from its certificate, its address,
+// or a token that it presents with the method authenticate. Package access decides. If the server has certificates,
+// connections can begin with a TLS handshake.
 //
 // HandleHTTP passes connections whose first byte is a letter to an HTTP server.
 // Its handlers make calls with Server.Execute, or large ones and streams through

@@ -78,8 +78,8 @@ func (g *threadGroup) enqueue(client any, wake chan struct{}) {
 	g.waiting.push(client, wake)
 }
 
-// withdrawQueuedCall withdraws a call that enqueue has queued. If the call has been admitted meanwhile, cancel frees
-// its thread.
+// withdrawQueuedCall withdraws a call that enqueue has queued. If the call has been admitted meanwhile, it frees the
+// call's thread.
 func (g *threadGroup) withdrawQueuedCall(client any, wake chan struct{}) {
 	g.mu.Lock()
 	waited := g.waiting.remove(client, wake)

@@ -45,7 +45,8 @@ func (c *conn) refuseOrRaiseSizeLimit() error {
 	return c.refuseMessage(fmt.Errorf("%w: it may have %s; send less at a time", ErrTooLarge, budget.Size(int64(c.in.currentLimit))))
 }
 
-// refuseForMemory refuses the present message because the buffer cannot grow. If it never can, its size is the limit.
+// refuseForMemory refuses the present message because the buffer cannot grow. If the buffer could never be large
+// enough, the message is refused as too large.
 func (c *conn) refuseForMemory(reason error) error {
 	if errors.Is(reason, ErrTooLarge) {
 		reason = fmt.Errorf("%w, at most %s", reason, budget.Size(int64(max(len(c.in.buf), busyBufferSize))))

@@ -25,8 +25,8 @@ const (
 	maxShortCallTime = 10 * time.Millisecond
 	// longCallTimeSlice is the time for which a long-running call keeps its thread while other long-running calls wait.
 	longCallTimeSlice = 100 * time.Millisecond
-	// clientCheckInterval is the least time between two checks whether the client of a call is still connected. After a
-	// call has waited for a thread, the shorter clientCheckAfterWait applies.
+	// clientCheckInterval is the minimum time between two checks whether the client of a call is still connected. After
+	// a call has waited for a thread, the shorter clientCheckAfterWait applies.
 	clientCheckInterval  = 20 * time.Millisecond
 	clientCheckAfterWait = time.Millisecond
 

@@ -26,7 +26,7 @@ func (a *Agent) checkReady() error {
 	}
 
 	gateway := a.Wanted.Gateway.Ready()
-	if errors.Is(gateway, version.ErrTooOld) { // which is why the agent does not connect
+	if errors.Is(gateway, version.ErrTooOld) { // this is why the agent does not connect
 		return gateway
 	}
 	return cmp.Or(a.checkInitialServersReady(), gateway)

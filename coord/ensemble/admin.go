@@ -37,7 +37,7 @@ type Survey struct {
 }
 
 // Look asks the slots in list for their state, and all other slots that their answers mention. Before it concludes that
-// there is no majority, it repeats the requests that have timed out, because the machines may only be busy.
+// there is no majority, it retries the requests that have timed out, because the machines may only be busy.
 func Look(ctx context.Context, certs *cert.Folder, list []Slot) *Survey {
 	client := newSlotHTTPClient(certs, false)
 	defer client.CloseIdleConnections()

@@ -17,7 +17,7 @@ import (
 
 // This file changes an ensemble: its members, and the etcd keys that store its desired membership.
 
-// changeTimeout is the timeout of an attempt to change an ensemble. It is short because attempts are repeated, and etcd
+// changeTimeout is the timeout of an attempt to change an ensemble. It is short because attempts are retried, and etcd
 // may not answer a change of membership that coincides with another.
 const changeTimeout = time.Second
 

@@ -32,7 +32,7 @@ type memberProcess struct {
 	// stopping is set once the parent process has asked the member to stop.
 	stopping atomic.Bool
 	done     chan struct{} // closed when the process has ended
-	err      error         // why it failed; set before done is closed
+	err      error         // why the process failed; set before done is closed
 	started  time.Time
 }
 

@@ -57,8 +57,7 @@ type Config struct {
 	// there is more, members only accept small writes and deletions.
 	Quota int64
 
-	// Logger receives changes of the local members' states, and etcd's warnings. If it is nil, that is the default
-	// logger.
+	// Logger receives changes of the local members' states, and etcd's warnings. If it is nil, the default logger is used.
 	Logger *slog.Logger
 
 	// defragmentAfter is how long disk space must be unused before a member defragments. Zero means

@@ -12,7 +12,7 @@ import (
 // The number of voters is odd. There is one voter until three machines are available, because an ensemble with two
 // voters would stop if either was lost. With two machines, the second one has a learner, which only copies the data. A
 // member that is down for Config.ReplaceAfter is replaced if another machine is available, and otherwise remains a
-// member. If a machine returns after its member was replaced, it is a candidate like any other.
+// member. If a machine rejoins after its member was replaced, it is a candidate like any other.
 
 // votersKey stores how many voters there should be. Only an ensemble that chooses its members has this key.
 const votersKey = etcd.EnsembleKeys + "voters"

@@ -93,7 +93,7 @@ func (h *Host) startCompetingForSlot(config Config, l localSlot) error {
 	return nil
 }
 
-// searchForSlots repeats startHostingLocalSlots until it has succeeded with at least one slot. err is the result of the
+// searchForSlots retries startHostingLocalSlots until it has succeeded with at least one slot. err is the result of the
 // first attempt. Meanwhile, it publishes any failure below unhostedPath.
 func (h *Host) searchForSlots(config Config, err error) {
 	// The first attempt has already logged the host names that cannot be resolved, so do not repeat that.

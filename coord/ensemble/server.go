@@ -61,7 +61,7 @@ func etcdConfig(l launchSpec, certs *cert.Folder, logger *slog.Logger) *embed.Co
 	// its leader, the ensemble answers again within about a second.
 	c.TickMs, c.ElectionMs = 50, 500
 
-	// PreVote keeps a member that was disconnected from deposing the leader when it returns.
+	// PreVote keeps a member that was disconnected from deposing the leader when it rejoins.
 	c.PreVote = true
 	c.StrictReconfigCheck = true
 	c.MaxLearners = maxSlots

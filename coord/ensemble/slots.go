@@ -20,8 +20,8 @@ const (
 // Slot is a place for one etcd member of the ensemble, identified by its address.
 type Slot struct {
 	Host     string // a name or an IP address, as written in the cluster list
-	Port     int    // for clients
-	PeerPort int    // for the other members
+	Port     int    // the port for clients
+	PeerPort int    // the port for the other members
 }
 
 // Addr returns the address for clients, host:port.

@@ -238,8 +238,7 @@ type sequential struct {
 	data            []byte
 	lease           clientv3.LeaseID
 
-	// path has the sequence number to try, which is valid while the counter's revision is unchanged. That revision is 0
-	// if the counter does not exist yet.
+	// The sequence number to try. It is valid while the counter has this revision, which is 0 if the counter does not exist yet.
 	path     string // empty if the number has to be read
 	number   uint64
 	revision int64

@@ -59,7 +59,7 @@ func probe(ctx context.Context, address string, config *tls.Config) string {
 	if cause := explainStatus(status); cause != "" {
 		return cause
 	}
-	accepted := errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE) // accepted, then closed before the dial returned
+	accepted := errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE) // accepted, then closed during the dial
 	if failed, ok := errors.AsType[*net.OpError](err); ok && failed.Op == "dial" && !accepted {
 		return failed.Err.Error()
 	}

@@ -47,7 +47,7 @@ type Reserve func(ctx context.Context, check func(idle, used []int))
 
 // failure is a connection that could not be made.
 type failure struct {
-	From    string `json:"from"` // From and To are hosts
+	From    string `json:"from"` // a host, as is To
 	To      string `json:"to"`
 	Port    int    `json:"port"`
 	Reason  string `json:"reason"`

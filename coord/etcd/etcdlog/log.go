@@ -26,7 +26,7 @@ var expected = map[string]bool{
 	"Failed to detect storage schema version. Please wait till wal snapshot before upgrading cluster.": true,
 	"failed to update storage version":                                                                 true,
 	"retrying of unary invoker failed":                                                                 true, // the caller reports it
-	"bootstrap failed":                                                                                 true, // the caller reports it
+	"bootstrap failed":                                                                                 true, // reported too
 	"failed to lock file":                                                                              true, // a part of the log that is still needed
 
 	// For an unresponsive member, the message that it became inactive is enough.

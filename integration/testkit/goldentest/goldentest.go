@@ -77,7 +77,7 @@ type MixCase struct {
 
 // MixNode is one of the servers of a MixCase.
 type MixNode struct {
-	Fed, Before []Call // the training calls and the queries before the MIX
+	Fed, Before []Call // the calls recorded before the MIX
 	Diff        []byte // the payload of get_diff
 	After       []Call
 	ModelAfter  []byte // MODEL of get_model, after the MIX; nil if not recorded

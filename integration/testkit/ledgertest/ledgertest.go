@@ -150,7 +150,7 @@ var Engines = []Engine{
 		by("update", func(id string) []any { return []any{texts(id)} }), countDocuments},
 	{"clustering", `{"method":"kmeans","parameter":{"k":1,"seed":0},"compressor_method":"simple",` +
 		`"compressor_parameter":{"bucket_size":2},"distance":"euclidean",` + numbers + `}`, false,
-		by("push", func(id string) []any { return []any{[]any{row(id), row(""), row("")}} }), countPoints}, // extra rows fill a bucket
+		by("push", func(id string) []any { return []any{[]any{row(id), row(""), row("")}} }), countPoints}, // extras fill buckets
 }
 
 func at(v goldentest.Value, i int) goldentest.Value { return v.(goldentest.List)[i] }

@@ -29,7 +29,7 @@ func RolledBack(target, present Map, skip bool) Map {
 		}
 	}
 
-	// Also keep the skipped ranges before the new positions, for a later rollback that goes further back.
+	// Keep all skipped ranges, even those that the new positions have passed, for a later rollback that goes further back.
 	for key, end := range present {
 		if strings.Contains(key, skippedNote) {
 			next.Merge(Map{key: end})
