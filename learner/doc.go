@@ -1,10 +1,10 @@
-// Package learner implements one server, which it calls a [Server]: it runs one engine with a network
-// port, a configuration, model files and, optionally, a cluster. [Options] has its settings.
+// Package learner implements one [Server]: it runs one engine with a network port, a configuration, model files and,
+// optionally, a cluster. [Options] has its settings. docs/architecture.md has a map of the packages below this one.
 //
 // # Running a server
 //
-//	n, err := learner.New(opts, classifier.New)
-//	err = n.Run(ctx)
+//	s, err := learner.New(opts, classifier.New)
+//	err = s.Run(ctx)
 //
 // Run logs the startup, reads the configuration, creates the engine, opens the
 // port and answers calls until ctx is done. Then it completes pending calls
@@ -20,24 +20,8 @@
 // The hard part is that a server answers calls while it starts, catches up, hands its data over and stops. So every call first
 // passes admission control (admit.go), which asks the lifecycle and the cluster's manifest whether the call may run now, must wait,
 // or should go to another server. Then it passes a fixed list of middleware layers (layers.go), such as ownership of keys and late
-// labels. The innermost handler decodes the call, runs the engine's handler, and journals its changes (handle.go, state.go). The
+// labels. The innermost handler decodes the call, runs the engine's handler, and journals its changes (execute.go). The
 // reply is only sent once the journal has them.
-//
-// # Packages
-//
-// The packages below this one form groups. The assembly imports the server and the engines, and the
-// server only the base. Each other group imports those after it. docs/architecture.md has the exact rules.
-//
-//   - Assembly: engines lists all engines, and embedded runs one without a port.
-//   - Server and replication: this package, mix, changes, durable, journal, checkpoint, modelfile,
-//     newmodel, packed and saves.
-//   - Engines: anomaly, bandit, burst, classifier, clustering, graph, nearestneighbor, recommender,
-//     regression, stat and weight. None imports another.
-//   - Methods that engines share: adaptive, tails, exact, knn, similar, instances, vectors
-//     and evaluation.
-//   - Storage of weights and rows: storage and unlearner.
-//   - Features: fv, the converter, and moments.
-//   - Base: engine, service, config, datum, shared, finite, ids, confidence and mt19937.
 //
 // # Locks
 //

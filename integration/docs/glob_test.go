@@ -45,7 +45,7 @@ func TestNoFilepathGlob(t *testing.T) {
 // hasNoProduct reports whether a folder, given its path and its last element, is hidden or only serves tests.
 func hasNoProduct(path, base string) bool {
 	hidden := path != "." && strings.HasPrefix(base, ".")
-	return hidden || base == "testdata" || within(path, "integration", "internal/testkit")
+	return hidden || base == "testdata" || within(path, "integration")
 }
 
 // usesOfGlob returns where a file refers to filepath.Glob, under whatever name it imports that package.

@@ -7,6 +7,8 @@
 // [Call] carries the arguments, the result and the model lock of one call. A [Mixable]
 // is a part of the model that servers share by MIX.
 //
+// optional.go and mixable.go declare what an engine can offer beyond that, and [Peers] what it can ask of its cluster.
+//
 // # Deterministic replay
 //
 // The hardest part is that a server journals calls, not their effects, and recovers by
