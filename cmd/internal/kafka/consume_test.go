@@ -21,7 +21,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/cli/display"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/progress"
 	"github.com/jubatus/jubatus-go/cmd/internal/dataset"
 	"github.com/jubatus/jubatus-go/cmd/internal/dataset/table"
 	"github.com/jubatus/jubatus-go/cmd/internal/training/estimator"
@@ -222,7 +222,7 @@ func (s *scene) start(t *testing.T, set ...func(*Topic)) *running {
 	}
 	go func() {
 		defer close(r.done)
-		r.err = topic.Consume(ctx, &job{model: s.model, echo: topic.to != ""}, display.NewLine(r))
+		r.err = topic.Consume(ctx, &job{model: s.model, echo: topic.to != ""}, progress.NewLine(r))
 	}()
 	t.Cleanup(func() {
 		<-r.done

@@ -9,9 +9,9 @@ import (
 	"os"
 	"time"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/cli/display"
 	"github.com/jubatus/jubatus-go/cmd/internal/cli/logging"
 	"github.com/jubatus/jubatus-go/cmd/internal/cli/option"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/progress"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/learner/engine/config"
 )
@@ -31,7 +31,7 @@ type Tool struct {
 }
 
 // Interactive reports whether the output is a terminal.
-func (t Tool) Interactive() bool { return display.IsTerminal(t.Stdout) }
+func (t Tool) Interactive() bool { return progress.IsTerminal(t.Stdout) }
 
 // UsageError reports an error in a command line that could be parsed, and
 // returns the exit code.

@@ -1,4 +1,4 @@
-// Package display formats tables, sizes, numbers, texts and warnings for people, and shows progress in a terminal.
+// Package display formats tables, sizes, numbers, texts and warnings for people.
 package display
 
 import (

@@ -15,7 +15,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/cmd/internal/cli/command"
 	"github.com/jubatus/jubatus-go/cmd/internal/cli/connect"
-	"github.com/jubatus/jubatus-go/cmd/internal/cli/display"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/progress"
 	"github.com/jubatus/jubatus-go/rpc/client/gateways"
 	"github.com/jubatus/jubatus-go/rpc/outcome"
 )
@@ -81,7 +81,7 @@ func action(c *cli.Context, args []string) error {
 	s.Addr = server.Addr
 	ctx, stop := signal.NotifyContext(c.Context, syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
-	b := bench{settings: s, server: server, diag: c.App.ErrWriter, progress: c.Bool("progress") || display.IsTerminal(c.App.ErrWriter)}
+	b := bench{settings: s, server: server, diag: c.App.ErrWriter, progress: c.Bool("progress") || progress.IsTerminal(c.App.ErrWriter)}
 	p, err := b.run(ctx)
 	if err != nil {
 		return command.WithCode(err, outcome.Of(err).Exit)

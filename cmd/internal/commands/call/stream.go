@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/cli/connect"
-	"github.com/jubatus/jubatus-go/cmd/internal/cli/display"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/progress"
 	"github.com/jubatus/jubatus-go/cmd/internal/cli/retry"
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/wait"
@@ -256,5 +256,5 @@ func (s *stream) retryable(err error) bool {
 func (s *stream) printRate() {
 	s.reported = time.Now()
 	rate := float64(s.calls) / time.Since(s.started).Seconds()
-	fmt.Fprintf(display.TerminalOnly(s.diag), "jubatus call: %d calls, %.0f per second\n", s.calls, rate)
+	fmt.Fprintf(progress.TerminalOnly(s.diag), "jubatus call: %d calls, %.0f per second\n", s.calls, rate)
 }

@@ -9,7 +9,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/cmd/internal/cli/command"
 	"github.com/jubatus/jubatus-go/cmd/internal/cli/connect"
-	"github.com/jubatus/jubatus-go/cmd/internal/cli/display"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/progress"
 	"github.com/jubatus/jubatus-go/cmd/internal/cli/stream"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/diagnosis"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/fleet"
@@ -102,5 +102,5 @@ func (r *run) waiting(seconds int) (context.Context, context.CancelFunc) {
 func (r *run) network() fleet.Network { return r.cluster.Network() }
 
 func (r *run) waiter(c coord.Coordinator) diagnosis.Waiter {
-	return diagnosis.Waiter{Coordinator: c, Network: r.network(), Progress: display.TerminalOnly(r.cli.App.ErrWriter), Warnings: r.cli.App.ErrWriter}
+	return diagnosis.Waiter{Coordinator: c, Network: r.network(), Progress: progress.TerminalOnly(r.cli.App.ErrWriter), Warnings: r.cli.App.ErrWriter}
 }

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/cli/display"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/progress"
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/client"
@@ -64,7 +64,7 @@ func (t *trainer) run(ctx context.Context, d *dataset) error {
 		return err
 	}
 	var before string
-	bar := display.NewBar(t.out, d.name+": training through the proxy", d.rounds*len(d.train))
+	bar := progress.NewBar(t.out, d.name+": training through the proxy", d.rounds*len(d.train))
 	for round := range d.rounds {
 		for _, e := range d.train {
 			if _, err := classifier.Train(ctx, e); err != nil {
@@ -103,7 +103,7 @@ func (t *trainer) stream(ctx context.Context) error {
 		return err
 	}
 	examples := sentences(rand.New(rand.NewPCG(3, 4)), 1000)
-	bar := display.NewBar(t.out, "more sentences, for the page: training", len(examples))
+	bar := progress.NewBar(t.out, "more sentences, for the page: training", len(examples))
 	defer bar.End()
 	pace := time.NewTicker(5 * time.Millisecond)
 	defer pace.Stop()

@@ -22,7 +22,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/cmd/internal/cli/command"
 	"github.com/jubatus/jubatus-go/cmd/internal/cli/connect"
-	"github.com/jubatus/jubatus-go/cmd/internal/cli/display"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/progress"
 	"github.com/jubatus/jubatus-go/cmd/internal/commands/internal/inputs"
 	"github.com/jubatus/jubatus-go/cmd/internal/dataset"
 	"github.com/jubatus/jubatus-go/cmd/internal/dataset/dates"
@@ -289,7 +289,7 @@ func (r *run) run(ctx context.Context, server connect.Server) (_ *report.Report,
 	r.input.Record.Forms = r.known.Forms()
 	// If the output would overwrite the user's configuration, the inferred kinds of the columns are not added to it.
 	r.Trainer = training.Trainer{Verbatim: filepath.Clean(r.config) == filepath.Clean(r.prefix+configFile),
-		KeepOrder: r.keepOrder || r.hasHistory(), Progress: display.Bars(r.diag)}
+		KeepOrder: r.keepOrder || r.hasHistory(), Progress: progress.Bars(r.diag)}
 	r.Undeclared = existing != nil || r.config != "" && (!r.known.Declarable || r.Verbatim)
 	if err := r.checkZone(); err != nil {
 		return nil, err
@@ -343,7 +343,7 @@ func (r *run) open(input dataset.Options, first table.Ahead) (*table.Table, erro
 // openAccepted is like open, with the check of table.OpenAccepted.
 func (r *run) openAccepted(input dataset.Options, first table.Ahead, accept func(*table.Table) error) (*table.Table, error) {
 	if r.topic != nil {
-		t, err := r.topic.Open(r.reading, input, first, display.Bars(r.diag), r.diag)
+		t, err := r.topic.Open(r.reading, input, first, progress.Bars(r.diag), r.diag)
 		if err != nil {
 			return nil, err
 		}
@@ -353,7 +353,7 @@ func (r *run) openAccepted(input dataset.Options, first table.Ahead, accept func
 	if r.outcomes != nil {
 		input.Complete = r.outcomes.Completer(r.reading, r.files, input, false)
 	}
-	return table.OpenAccepted(r.reading, r.files, r.in, input, first, display.Bars(r.diag), accept)
+	return table.OpenAccepted(r.reading, r.files, r.in, input, first, progress.Bars(r.diag), accept)
 }
 
 // knowledge returns what is known about the model before it learns.

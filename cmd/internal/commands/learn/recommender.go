@@ -11,6 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/cli/display"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/progress"
 	"github.com/jubatus/jubatus-go/cmd/internal/dataset"
 	"github.com/jubatus/jubatus-go/cmd/internal/dataset/table"
 	"github.com/jubatus/jubatus-go/cmd/internal/training"
@@ -81,7 +82,7 @@ func (r *run) learnRatings(ctx context.Context, existing *estimator.Model) (_ *r
 	p.ShowRatings(rows)
 
 	if r.test != "" && !p.Interrupted {
-		bar := display.NewBar(r.diag, "testing users", 0)
+		bar := progress.NewBar(r.diag, "testing users", 0)
 		score, err := held.Test(ctx, model, repeats, bar.Step)
 		bar.Clear()
 		if err != nil {
@@ -159,7 +160,7 @@ func (r *run) teachRatings(ctx context.Context, p *report.Report, model *estimat
 		columns := r.ratings
 		columns.Time = "" // the test rows need no order
 		tests, err := r.openRatings(columns, func(input dataset.Options, first table.Ahead) (*table.Table, error) {
-			return table.Open(r.reading, r.test, r.in, input, first, display.Bars(r.diag))
+			return table.Open(r.reading, r.test, r.in, input, first, progress.Bars(r.diag))
 		})
 		if err == nil {
 			defer tests.Close()
@@ -174,7 +175,7 @@ func (r *run) teachRatings(ctx context.Context, p *report.Report, model *estimat
 		}
 		p.Warn(r.test, tests.Warnings()...)
 	}
-	bar := display.NewBar(r.diag, "learning rows", 0)
+	bar := progress.NewBar(r.diag, "learning rows", 0)
 	defer bar.Clear()
 	err = rows.Logs(limit, func(l ratings.Log) error {
 		if err := rows.CheckZeros(l); err != nil {

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"regexp"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/cli/display"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/progress"
 	"github.com/jubatus/jubatus-go/cmd/internal/dataset"
 	"github.com/jubatus/jubatus-go/cmd/internal/dataset/table"
 	"github.com/jubatus/jubatus-go/cmd/internal/training/examples"
@@ -43,5 +43,5 @@ func (r *run) openTestFile(input dataset.Options) (*table.Table, error) {
 		}
 		return nil
 	}
-	return table.OpenAccepted(r.reading, []string{r.test}, r.in, input, table.Ahead{Bytes: table.Memory, Beside: true}, display.Bars(r.diag), accept)
+	return table.OpenAccepted(r.reading, []string{r.test}, r.in, input, table.Ahead{Bytes: table.Memory, Beside: true}, progress.Bars(r.diag), accept)
 }

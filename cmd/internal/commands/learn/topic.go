@@ -12,7 +12,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/cli/connect"
-	"github.com/jubatus/jubatus-go/cmd/internal/cli/display"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/progress"
 	"github.com/jubatus/jubatus-go/cmd/internal/cli/retry"
 	"github.com/jubatus/jubatus-go/cmd/internal/dataset"
 	"github.com/jubatus/jubatus-go/cmd/internal/dataset/table"
@@ -45,7 +45,7 @@ func (r *run) consume(c *cli.Context, server connect.Server) error {
 	}
 	r.topic.DefaultGroup("learn", cmp.Or(r.name, r.addr))
 	t := &trainer{run: r, server: server}
-	err := r.topic.Consume(r.reading, t, display.NewLine(r.diag))
+	err := r.topic.Consume(r.reading, t, progress.NewLine(r.diag))
 	if t.model != nil {
 		t.model.Close()
 	}

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/cli/display"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/progress"
 )
 
 // confirm returns an error unless the user agrees to a loss. Without --yes, a script fails here, so a question
@@ -31,7 +31,7 @@ func (r *run) confirmOnTerminal(loss, question string) error {
 }
 
 // interactive reports whether a user is there to answer questions, and has not waived them.
-func (r *run) interactive() bool { return !r.yes && display.IsTerminal(r.cli.App.Reader) }
+func (r *run) interactive() bool { return !r.yes && progress.IsTerminal(r.cli.App.Reader) }
 
 // ask returns the answer to a question in lower case. It is empty at the end of the input, or after a signal.
 func (r *run) ask(question string) (answer string) {
@@ -48,7 +48,7 @@ func (r *run) ask(question string) (answer string) {
 	case <-r.ctx.Done():
 	}
 
-	if !display.IsTerminal(r.cli.App.Reader) {
+	if !progress.IsTerminal(r.cli.App.Reader) {
 		fmt.Fprintln(r.cli.App.ErrWriter)
 	}
 	return answer

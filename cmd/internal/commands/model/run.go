@@ -12,7 +12,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/cmd/internal/cli/command"
 	"github.com/jubatus/jubatus-go/cmd/internal/cli/connect"
-	"github.com/jubatus/jubatus-go/cmd/internal/cli/display"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/progress"
 	"github.com/jubatus/jubatus-go/cmd/internal/cli/stream"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/diagnosis"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/fleet"
@@ -152,7 +152,7 @@ func (r *run) waiting() (context.Context, context.CancelFunc) {
 }
 
 func (r *run) waiter() diagnosis.Waiter {
-	return diagnosis.Waiter{Coordinator: r.c, Network: r.network, Progress: display.TerminalOnly(r.cli.App.ErrWriter), Warnings: r.cli.App.ErrWriter}
+	return diagnosis.Waiter{Coordinator: r.c, Network: r.network, Progress: progress.TerminalOnly(r.cli.App.ErrWriter), Warnings: r.cli.App.ErrWriter}
 }
 
 // await waits until a model is ready. overtaken returns an error if another command

@@ -11,7 +11,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/cli/display"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/progress"
 	"github.com/jubatus/jubatus-go/cmd/internal/cli/retry"
 	"github.com/jubatus/jubatus-go/cmd/internal/commands/internal/inputs"
 	"github.com/jubatus/jubatus-go/cmd/internal/dataset"
@@ -33,7 +33,7 @@ func consume(c *cli.Context, model string, topic *kafka.Topic, input dataset.Opt
 	defer stop()
 	a := &answerer{cli: c, where: model, input: input, choices: choices, envelope: envelope{path: input.Record.Path}}
 	a.diag = c.App.ErrWriter
-	err := topic.Consume(ctx, a, display.NewLine(c.App.ErrWriter))
+	err := topic.Consume(ctx, a, progress.NewLine(c.App.ErrWriter))
 	if a.model != nil {
 		a.model.Close()
 	}

@@ -15,7 +15,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/cmd/internal/cli/command"
 	"github.com/jubatus/jubatus-go/cmd/internal/cli/connect"
-	"github.com/jubatus/jubatus-go/cmd/internal/cli/display"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/progress"
 )
 
 // Command returns the command.
@@ -50,7 +50,7 @@ func action(c *cli.Context, args []string) error {
 	s := source{server: server, typ: c.String("type"), name: c.String("name"), client: newClient(server)}
 	ctx, stop := signal.NotifyContext(c.Context, syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP)
 	defer stop()
-	if command.WantsJSON(c) || c.Bool("once") || !display.IsTerminal(c.App.Writer) {
+	if command.WantsJSON(c) || c.Bool("once") || !progress.IsTerminal(c.App.Writer) {
 		return once(ctx, c.App.Writer, s, c.String("format"))
 	}
 	return watch(ctx, c.App.Writer.(*os.File), s)

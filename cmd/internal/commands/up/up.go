@@ -19,7 +19,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/cmd/internal/cli/command"
 	"github.com/jubatus/jubatus-go/cmd/internal/cli/coordination"
-	"github.com/jubatus/jubatus-go/cmd/internal/cli/display"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/progress"
 	"github.com/jubatus/jubatus-go/cmd/internal/programs"
 	"github.com/jubatus/jubatus-go/coord/ensemble"
 	"github.com/jubatus/jubatus-go/internal/procinfo"
@@ -91,7 +91,7 @@ func (r *run) main(c *cli.Context) error {
 	}
 
 	// Output that is no terminal may be a log, whose readers could add a machine with an invitation.
-	watched := display.IsTerminal(r.stdout) && r.log != "-"
+	watched := progress.IsTerminal(r.stdout) && r.log != "-"
 	r.invite = r.invite || watched && r.secret == ""
 	if r.daemon {
 		defer r.printAddressNote() // after the guide, which names the address

@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/cli/display"
+	"github.com/jubatus/jubatus-go/cmd/internal/cli/progress"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/records/wanted"
 	"github.com/jubatus/jubatus-go/internal/wait"
@@ -22,7 +22,7 @@ func TestWaitingIsSilentInAPipe(t *testing.T) {
 		defer cancel()
 		var pipe strings.Builder
 		_, c := withModels(t, 0)
-		err := Waiter{Coordinator: c, Progress: display.TerminalOnly(&pipe), Warnings: &pipe}.Until(ctx, "not ready", func(bool) (string, error) { return "starting servers", nil })
+		err := Waiter{Coordinator: c, Progress: progress.TerminalOnly(&pipe), Warnings: &pipe}.Until(ctx, "not ready", func(bool) (string, error) { return "starting servers", nil })
 		if pipe.Len() > 0 || err == nil || !strings.HasPrefix(err.Error(), "not ready: starting servers") {
 			t.Errorf("it writes %q, and returns %v", &pipe, err)
 		}

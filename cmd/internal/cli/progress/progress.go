@@ -1,4 +1,5 @@
-package display
+// Package progress shows in a terminal how much of a task is done.
+package progress
 
 import (
 	"fmt"
