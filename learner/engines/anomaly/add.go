@@ -57,7 +57,7 @@ func (a *Anomaly) newID(c *engine.Call, b []byte) ([]byte, error) {
 		return strconv.AppendUint(b, n, 10), err
 	}
 	n, err := c.Number(func() (uint64, error) { return a.nextID.Add(1) - 1, nil })
-	if a.nextID.Load() <= n { // if the call is repeated
+	if a.nextID.Load() <= n { // when the call is replayed
 		a.nextID.Store(n + 1)
 	}
 	return strconv.AppendUint(b, n, 10), err
@@ -145,9 +145,8 @@ func (a *Anomaly) addThere(c *engine.Call, o engine.Peer, id, object []byte) (fl
 	return score, nil
 }
 
-// addBulk stores a list of data under new ids with a single update, and returns
-// the ids of those that were stored. In a cluster, they are only on this server
-// until the next MIX.
+// addBulk stores a list of data under new ids with a single update, and returns the ids of the
+// stored rows. In a cluster, they are only on this server until the next MIX.
 func (a *Anomaly) addBulk(c *engine.Call) error {
 	n, err := c.Args.ArrayHeader()
 	if err != nil {

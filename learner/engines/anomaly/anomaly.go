@@ -24,7 +24,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// The lowest scores of anomalies.
+// The thresholds from which a score counts as an anomaly.
 const lofThreshold, tailsThreshold = 2, 3
 
 // Anomaly is the engine of the anomaly service.
@@ -52,12 +52,12 @@ type method interface {
 	// prepare does the work that does not need the model.
 	prepare(x *sample)
 
-	// begin is called before a call changes the row with an id, or adds several if that is nil. It
-	// returns false if the call repeats a change that another server has replaced since.
+	// begin is called before a call changes the row with an id, or adds several rows if id is nil.
+	// It returns false if the call replays a change that another server has since superseded.
 	begin(c *engine.Call, id []byte) bool
 
-	// update merges a vector into a row, overwrite replaces the row with it,
-	// and add does one of these for a new row. They return the row's score.
+	// update merges a vector into a row, overwrite replaces the row with it, and add does either
+	// for a new row. They return the row's score.
 	update(id []byte, x *sample) (float64, error)
 	overwrite(id []byte, x *sample) (float64, error)
 	add(id []byte, x *sample) (float64, error)
@@ -205,7 +205,7 @@ func (a *Anomaly) score(out []byte, c *call) ([]byte, error) {
 	return mpack.AppendFloat64(out, score), err
 }
 
-// explain appends the score without reasons, which only tails gives.
+// explain appends the score without reasons; only the method tails has reasons.
 func (a *Anomaly) explain(out []byte, c *call) ([]byte, error) {
 	out, err := a.score(mpack.AppendArrayHeader(out, 2), c)
 	return mpack.AppendArrayHeader(out, 0), err
@@ -220,7 +220,7 @@ func (a *Anomaly) clearRow(out []byte, c *call) ([]byte, error) {
 	return mpack.AppendBool(out, true), err
 }
 
-// begin is that of the method in a cluster. Standalone servers need no times.
+// begin calls method.begin in a cluster. Standalone servers need no timestamps for changes.
 func (a *Anomaly) begin(c *engine.Call, id []byte) bool {
 	return a.peers == nil || a.Model.begin(c, id)
 }

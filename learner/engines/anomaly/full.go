@@ -31,7 +31,7 @@ type fullLOF struct {
 	lists    topk.Lists
 	list     []topk.Match
 	around   []topk.Match // the neighbors of the last stored row
-	stale    bool         // whether a row has been removed since
+	stale    bool         // whether a row has been removed since around was set
 	search   similar.Search
 	stored   fv.Vector
 	merged   sample
@@ -165,8 +165,7 @@ func (l *fullLOF) same(id []byte, x *sample) bool {
 	return l.ignores(l.nearest(&l.merged, l.k-1))
 }
 
-// merge sets dst to the features of a row, after replacing those with the same
-// keys as in v and appending the others of v.
+// merge sets dst to the features of row, overwritten and extended by the features of v.
 func merge(dst, row, v *fv.Vector) {
 	values := make(map[string]float64, v.Len())
 	for i := range v.Len() {

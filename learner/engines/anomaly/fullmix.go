@@ -51,8 +51,8 @@ func (l *fullLOF) removeTaken() {
 	l.taken = l.taken[:0]
 }
 
-// nestedPusher is nested for rows that push mixers can exchange, too. As these
-// do not exchange statistics, each server computes them itself.
+// nestedPusher is nested for rows that push mixers can exchange, too. As those mixers do not
+// exchange statistics, each server computes them itself.
 type nestedPusher struct {
 	nested
 	engine.Pusher
@@ -65,7 +65,7 @@ func (n nestedPusher) Push(diff *mpack.Reader) error {
 	return err
 }
 
-// adopt computes the statistics of rows without any.
+// adopt computes the statistics of rows that have none.
 func (l *fullLOF) adopt() {
 	l.affected.reset()
 	for _, id := range l.index.Rows.All {

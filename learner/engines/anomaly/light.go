@@ -112,8 +112,7 @@ func (l *lightLOF) same(x *sample) bool {
 	return l.ignores(l.nearest)
 }
 
-// affect adds the rows that may have a signature as a neighbor to the affected
-// ones.
+// affect adds the rows that may have s as a neighbor to l.affected.
 func (l *lightLOF) affect(s *signature.Query) {
 	l.nearest = l.index.Nearest(s, l.reverse, l.nearest)
 	for _, n := range l.nearest {
@@ -132,7 +131,7 @@ func (l *lightLOF) enter(id []byte) error {
 	return nil
 }
 
-// refresh recomputes the statistics of rows that have any.
+// refresh recomputes the statistics of the rows in set, skipping rows that have none.
 func (l *lightLOF) refresh(set *rowSet) {
 	l.known = l.known[:0]
 	for _, row := range set.rows {
@@ -181,7 +180,7 @@ func (l *lightLOF) addAll(ids [][]byte, list []*sample) (stored []int, err error
 	return stored, err
 }
 
-// drop deletes a row. The last one gets its number.
+// drop deletes a row. The last row takes over its number.
 func (l *lightLOF) drop(id []byte) {
 	row, ok := l.index.Find(id)
 	last := l.index.Len() - 1

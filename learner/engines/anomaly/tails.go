@@ -33,14 +33,14 @@ type tailsEngine struct {
 	latest   *outliers.List
 	memory   tailsMemory
 	calls    sync.Pool // of *tailsCall, for add and queries
-	silent   sync.Map  // by ID of a peer that has not answered: the time.Time until which it is not called
+	silent   sync.Map  // peer ID → time.Time until which that unresponsive peer is not called
 }
 
 // tailsCall contains the arguments of a call and reusable memory.
 type tailsCall struct {
 	engine.Current
-	id      uint64 // of add
-	given   []byte // the id of other methods
+	id      uint64 // the id that add generates
+	given   []byte // the id argument of the other methods
 	datum   datum.Datum
 	scratch tails.Scratch
 }
@@ -101,7 +101,7 @@ func (t *tailsEngine) learn(c *engine.Call, s *tailsCall, since float64) (float6
 	return t.Resume(&s.datum, now, since, &s.scratch)
 }
 
-// unlessReplayed returns an error of Learn, except that for a datum without values in a replay: the model lacks nothing.
+// unlessReplayed returns an error of Learn, but ignores the one for a datum without values in a replay: nothing was lost.
 func unlessReplayed(c *engine.Call, err error) error {
 	if c.Replaying() && errors.Is(err, columns.ErrUnknown) {
 		return nil
@@ -167,8 +167,8 @@ func (t *tailsEngine) record(c *engine.Call, s *tailsCall, score float64) {
 	}
 }
 
-// forward gives a datum its id in a cluster, and has the owner of its series learn it, unless there
-// is none or that is this server. encoded is at the start of the encoded datum.
+// forward assigns a datum its cluster-wide id and sends it to the owner of its series, unless it
+// has no series or this server is the owner. encoded is at the start of the encoded datum.
 func (t *tailsEngine) forward(c *engine.Call, s *tailsCall, encoded mpack.Reader) (score float64, learned bool, err error) {
 	if s.id, err = t.newID(c); err != nil || c.Replaying() {
 		return 0, false, err
@@ -183,8 +183,8 @@ func (t *tailsEngine) forward(c *engine.Call, s *tailsCall, encoded mpack.Reader
 	return score, learned, nil
 }
 
-// newID returns a new id. In a cluster, it is not part of the model, and not
-// needed to repeat a call.
+// newID returns a new id. In a cluster, it is not part of the model, and not needed to replay a
+// call.
 func (t *tailsEngine) newID(c *engine.Call) (uint64, error) {
 	if t.peers != nil && c.Replaying() {
 		return 0, nil
@@ -192,8 +192,8 @@ func (t *tailsEngine) newID(c *engine.Call) (uint64, error) {
 	return t.ids.next(c.Context, t.peers)
 }
 
-// patience is how long to wait for another server to learn or score a point. One that does
-// not answer is not called again for some seconds.
+// patience is how long to wait for another server to learn or score a point. A server that does not
+// answer is not called again until avoidance has passed.
 const patience, avoidance = time.Second, 5 * time.Second
 
 // isSilent reports whether a server has recently failed to answer.
@@ -202,8 +202,8 @@ func (t *tailsEngine) isSilent(p engine.Peer) bool {
 	return ok && t.now().Before(until.(time.Time))
 }
 
-// addAtOwner has the server to which the ring assigns a key learn a datum,
-// unless that is this one. encoded is at the start of the encoded datum.
+// addAtOwner sends a datum to the owner of key for learning, unless this server is the owner.
+// encoded is at the start of the encoded datum.
 func (t *tailsEngine) addAtOwner(ctx context.Context, key []byte, id uint64, encoded mpack.Reader) (score float64, learned bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
@@ -333,7 +333,7 @@ func (t *tailsEngine) Mixables() []engine.Mixable { return t.mixables }
 type idRange struct {
 	mu       sync.Mutex
 	id       uint64
-	reserved uint64 // ids from id on that may be used; not counted if standalone
+	reserved uint64 // how many ids, starting at id, may be used; not counted if standalone
 }
 
 // reservation is how many ids a server reserves.

@@ -14,7 +14,7 @@ type tailsMemory struct {
 	budget retention.Budget
 	bytes  uint64
 	log    *slog.Logger       // may be nil
-	known  []retention.Losses // of each table after the previous update
+	known  []retention.Losses // the losses of each table after the previous update
 }
 
 func newTailsMemory(budget retention.Budget, log *slog.Logger) tailsMemory {

@@ -24,7 +24,7 @@ type tailsModel interface {
 	Budget() retention.Budget
 	// appendColumns appends the answer of get_columns.
 	appendColumns(out []byte) ([]byte, error)
-	// appendExample appends that of get_example.
+	// appendExample appends the answer of get_example.
 	appendExample(out []byte) []byte
 
 	// admit refuses a datum that is not valid whatever the model has learned, and Check one that

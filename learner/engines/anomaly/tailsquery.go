@@ -8,8 +8,8 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/wire"
 )
 
-// query returns the handler of a method that scores a datum without learning it. In a cluster, the server that would learn the
-// datum answers, because only that knows the latest points of its series.
+// query returns the handler of a method that scores a datum without learning it. In a cluster, the server
+// that would learn the datum answers, because only that server knows the latest points of its series.
 func (t *tailsEngine) query(method string, appendResult func(out []byte, score float64, s *tailsCall) []byte) engine.Handler {
 	return func(c *engine.Call) error {
 		s := t.newCall()

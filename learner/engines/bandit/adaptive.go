@@ -93,7 +93,7 @@ func (a *adaptive) selectArm(c *engine.Call, s *scratch) error {
 	}
 	s.sums = valuesOf(s.sums[:0], m.arms.order, m.players.remembered(player, &s.workspace))
 	chosen := m.arms.list[m.arms.order[sampleBest(s.sums, m.random)]].name
-	// A replay, which may be on the model of another server, counts the arm that the client has got.
+	// A replay, possibly on another server's model, counts the arm that the client received.
 	name, err := c.Bytes(func() ([]byte, error) { return []byte(chosen), nil })
 	if err != nil {
 		return err

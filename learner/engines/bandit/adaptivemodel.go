@@ -16,7 +16,7 @@ type adaptiveModel struct {
 	arms     *arms
 	players  audience
 	contexts contexts
-	random   *mt19937.Source // of players
+	random   *mt19937.Source // used for the choices of players
 }
 
 func newAdaptiveModel(retention float64, random *mt19937.Source) *adaptiveModel {
@@ -25,7 +25,7 @@ func newAdaptiveModel(retention float64, random *mt19937.Source) *adaptiveModel 
 	rewards := newLedger(a, aging{retention: retention})
 	weights := newLedger(a, agingOfEstimates(retention))
 
-	// The replay of a journal from before release 1.6.0 adds rows that its MIX results lack.
+	// Replaying a journal from before release 1.6.0 adds rows that the journaled MIX results lack.
 	rewards.AssumeIncluded = true
 	weights.AssumeIncluded = true
 	return &adaptiveModel{a, audience{counts, rewards}, contexts{features{weights}, rewards}, random}
@@ -33,7 +33,7 @@ func newAdaptiveModel(retention float64, random *mt19937.Source) *adaptiveModel 
 
 // workspace is memory that players and contexts reuse. Their results are valid until its next use.
 type workspace struct {
-	byArm, second []sums   // of a row, and of the row that corrects it
+	byArm, second []sums   // the sums of a row, and of the row that corrects it
 	own, shared   []weight // by feature
 	id            []byte
 }
@@ -42,7 +42,7 @@ func (m *adaptiveModel) ledgers() [3]ledger {
 	return [3]ledger{m.players.ledger, m.contexts.rewards, m.contexts.features.ledger}
 }
 
-// valuesOf appends the values of some arms, given those of all arms by number.
+// valuesOf appends the values of the given arms, given those of all arms by number.
 func valuesOf[T any](dst []T, arms []uint32, byArm []T) []T {
 	for _, arm := range arms {
 		dst = append(dst, byArm[arm])
@@ -50,7 +50,7 @@ func valuesOf[T any](dst []T, arms []uint32, byArm []T) []T {
 	return dst
 }
 
-// zeros returns a zero value for each number of an arm, in memory if it is large enough.
+// zeros returns a zero value for each arm number, reusing memory if it is large enough.
 func zeros[T any](memory []T, a *arms) []T {
 	memory = slices.Grow(memory[:0], len(a.list))[:len(a.list)]
 	clear(memory)

@@ -46,7 +46,7 @@ func (a aging) horizon(all sums, arms int) float64 {
 	return share * float64(arms) / math.Sqrt(a.drift*float64(a.stepsOf(all)))
 }
 
-// decay is the effect of some steps on earlier sums.
+// decay is the effect of a number of aging steps on earlier sums.
 type decay struct{ retained, drifted float64 }
 
 func (a aging) decayBy(steps uint64) decay {
@@ -60,7 +60,7 @@ func (a aging) decayBy(steps uint64) decay {
 // none reports whether sums stay as they are.
 func (d decay) none() bool { return d.retained == 1 && d.drifted == 0 }
 
-// of returns the aged sums of an arm, given the n of its later ones.
+// of returns the aged earlier sums of an arm. later is the n of the arm's later sums.
 func (d decay) of(earlier sums, later float64) sums {
 	// Had both parts been one, the later pulls would have sped up the aging.
 	// The exact effect depends on their order, which is not stored.

@@ -14,13 +14,13 @@ type arms struct {
 	numbers map[string]uint32
 	list    []arm // by number
 	free    []uint32
-	order   []uint32 // of registration
-	sorted  []uint32 // by name
+	order   []uint32 // arm numbers in order of registration
+	sorted  []uint32 // arm numbers sorted by name
 }
 
 type arm struct {
 	name  string
-	place int // in the order; -1 if it is not registered
+	place int // the index in arms.order; -1 if the arm is not registered
 }
 
 func newArms() *arms { return &arms{numbers: map[string]uint32{}} }

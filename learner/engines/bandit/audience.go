@@ -2,8 +2,8 @@ package bandit
 
 // audience has the evidence of each player.
 //
-// Clients read a player's exact counts, so these cannot drift. Instead, a second row has the part of the
-// sums that choices no longer rely on. Only players with many pulls have one.
+// Clients read a player's exact counts, so the counts cannot drift. Instead, a second row has the
+// part of the sums that choices no longer rely on. Only players with many pulls have one.
 type audience struct {
 	ledger
 	// forgotten shares its table with the rewards of contexts, whose other rows releases before 1.6.0 mix and save but do not read.

@@ -23,12 +23,12 @@ import (
 // Bandit is the engine of the bandit service.
 type Bandit struct {
 	options
-	cluster  bool // whether changes may be repeated on the model of another server
+	cluster  bool // whether changes may be replayed on the model of another server
 	arms     *arms
 	players  players
 	random   *mt19937.Source // shared by all players, never reset
 	history  history         // memory that choosing an arm reuses
-	name     []byte          // memory of tried
+	name     []byte          // reusable buffer for tried
 	mixables []engine.Mixable
 	quality  *evaluation.Rewards // nil if evaluation is off
 }
@@ -125,8 +125,8 @@ func (b *Bandit) selectArm(c *engine.Call) error {
 	return nil
 }
 
-// tried returns the place of the arm that a call tries: the chosen one or, if the
-// call is repeated, that of the first time. It returns -1 if that was deleted.
+// tried returns the place of the arm that a call pulls: chosen or, in a replay, the arm recorded in
+// the journal. It returns -1 if that arm was deleted.
 func (b *Bandit) tried(c *engine.Call, chosen int) int {
 	if !b.cluster && !c.Replaying() {
 		return chosen
@@ -135,7 +135,7 @@ func (b *Bandit) tried(c *engine.Call, chosen int) int {
 		b.name = append(b.name[:0], b.arms.list[b.arms.order[chosen]].name...)
 		return b.name, nil
 	})
-	if err != nil { // of a standalone server, which repeats calls on its own model
+	if err != nil { // recorded by a standalone server, which replays calls on its own model
 		return chosen
 	}
 	_, place := b.arms.find(name)
@@ -191,8 +191,8 @@ func (b *Bandit) reward(c *engine.Call, player, name []byte, reward float64) (kn
 	return true, nil
 }
 
-// gain returns what a reward adds to the weight of an arm, which depends on the
-// model. If the call is repeated, that is the same as the first time.
+// gain returns what a reward adds to the weight of an arm, which depends on the model. A replay
+// uses the recorded gain.
 func (b *Bandit) gain(c *engine.Call, player []byte, place int, reward float64) float64 {
 	compute := func() float64 {
 		b.history.load(b.arms, b.find(player))

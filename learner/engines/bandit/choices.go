@@ -16,19 +16,19 @@ import (
 // but the store may keep them through a restart. They may be used concurrently.
 type choices struct {
 	mu     sync.Mutex
-	store  *waiting.Store // of contexts; an answer is the choice's sequence number and its arm
+	store  *waiting.Store // holds the contexts; an answer is the choice's sequence number and its arm
 	random *rand.Rand
 
 	first uint64         // the sequence number of queue[0]; earlier choices have been learned
-	queue []waiting.Key  // of all later choices; zero for those that have been learned
-	open  map[string]int // by arm: how many of these have not been learned
+	queue []waiting.Key  // the keys of all later choices; zero for choices that have been learned
+	open  map[string]int // by arm: how many queued choices have not been learned
 
 	counterfactuals counterfactuals
 
 	late  lateness
-	since uint64 // the choice that is the first one for late
+	since uint64 // the sequence number at which late starts counting
 
-	// replaced is the value of first when the model was last replaced. The present one may lack the zeros of earlier choices.
+	// replaced is the value of first when the model was last replaced. The current model may lack the zeros of earlier choices.
 	replaced uint64
 }
 
@@ -37,7 +37,7 @@ const atOnce = 256
 
 func newChoices(o adaptiveOptions, env engine.Env) *choices {
 	stream := uint32(0)
-	if env.Cluster { // whose servers have the same seed
+	if env.Cluster { // all servers of a cluster have the same seed
 		stream = crc32.ChecksumIEEE([]byte(env.ID))
 	}
 	return &choices{
@@ -46,8 +46,8 @@ func newChoices(o adaptiveOptions, env engine.Env) *choices {
 	}
 }
 
-// unlearnedZeros appends for some arms how many of their open choices have probably brought 0,
-// although the rewards of later ones have been learned.
+// unlearnedZeros appends for each available arm how many of their open choices have probably
+// brought 0, although the rewards of later ones have been learned.
 func (c *choices) unlearnedZeros(dst []float64, a *arms, available []uint32) []float64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -103,8 +103,8 @@ func (c *choices) resume() {
 	c.since = c.first
 }
 
-// settle returns the feedback on a choice with a reward, and its sequence number. If it was open,
-// it no longer is.
+// settle returns the feedback on a choice with a reward, and its sequence number. It closes the
+// choice if it was open.
 func (c *choices) settle(e waiting.Entry, reward float64) (o feedback, number uint64) {
 	o, number = readChoice(e)
 	o.reward = reward
@@ -152,7 +152,7 @@ func (c *choices) take(id string, reward float64) (feedback, error) {
 	return o, nil
 }
 
-// zeros returns choices that count as 0 from now on, because they have expired or been overtaken.
+// zeros returns choices that are now presumed to have the reward 0, because they have expired or been overtaken.
 func (c *choices) zeros() (list []feedback) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -13,7 +13,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// The handlers for contexts. The journal has all that they learn, so a replay needs no open choices.
+// This file has the handlers for contexts. The journal records all that they learn, so a replay needs no open choices.
 
 // scratch is the memory of a call, which later calls reuse.
 type scratch struct {
@@ -24,7 +24,7 @@ type scratch struct {
 
 	available            []uint32 // the numbers of the arms to choose from
 	byArm, sums          []sums
-	expected, estimates  []estimate // by the numbers of arms, and by their places
+	expected, estimates  []estimate // indexed by arm number and by place, respectively
 	zeros, probabilities []float64
 }
 
@@ -46,9 +46,9 @@ type feedback struct {
 	arm      []byte
 	reward   float64
 	context  []byte // encoded
-	presumed bool   // whether it has been learned with the reward 0
+	presumed bool   // whether the choice has already been learned with a presumed reward of 0
 
-	// These are only for the evaluation.
+	// The following fields are only used for the evaluation.
 	origin evaluation.Origin
 	random evaluation.Counterfactual
 }
@@ -83,7 +83,7 @@ func (a *adaptive) choose(available func(dst []uint32, args *mpack.Reader, a *ar
 			return err
 		}
 		a.learnZeros(c, s)
-		// A probe refuses the contexts that could not be learned later.
+		// Converting the context now rejects contexts that could not be learned later.
 		s.probe.Call = c
 		if err := a.convert(context, s.probe, s); err != nil {
 			return err
@@ -165,7 +165,7 @@ func (a *adaptive) reward(c *engine.Call, s *scratch) error {
 	return err
 }
 
-// learnZeros learns the reward 0 for choices that have got none in time.
+// learnZeros learns the reward 0 for choices whose reward did not arrive in time.
 func (a *adaptive) learnZeros(c *engine.Call, s *scratch) {
 	for _, o := range a.choices.zeros() {
 		a.conclude(c, o, s) //nolint:errcheck // a context that no longer fits the columns is not the caller's fault

@@ -14,9 +14,9 @@ import (
 // options is a parsed configuration.
 type options struct {
 	method           *method
-	parameter        float64 // of the method, if it has one
+	parameter        float64 // the method's parameter, if it has one
 	assumeUnrewarded bool    // an arm is tried when it is chosen, not when it is rewarded
-	seed             uint32  // the time if none is given
+	seed             uint32  // defaults to the current time
 }
 
 func readOptions(cfg *config.Value, now func() time.Time) (options, error) {
@@ -47,7 +47,7 @@ func readOptions(cfg *config.Value, now func() time.Time) (options, error) {
 	return o, nil
 }
 
-// readSeed reads the last parameter of a block, if the method has it. Without one, it returns the time.
+// readSeed reads the last parameter of a block, if the method has it. The seed defaults to the current time.
 func readSeed(r *config.Reader, seeded bool, now func() time.Time) (uint32, error) {
 	seed := int64(uint32(now().UnixMicro()))
 	if seeded {
@@ -67,11 +67,11 @@ func readSeed(r *config.Reader, seeded bool, now func() time.Time) (uint32, erro
 // adaptiveMethod is the name of the recommended method.
 const adaptiveMethod = "adaptive"
 
-// adaptiveOptions are its parameters.
+// adaptiveOptions are the parameters of the method adaptive.
 type adaptiveOptions struct {
 	assumeUnrewarded bool          // as in options; it concerns only players
 	retention        float64       // the factor by which each pull shrinks the earlier ones
-	timeout          time.Duration // after which a choice has the reward 0
+	timeout          time.Duration // how long until a choice is presumed to have the reward 0
 	seed             uint32
 }
 

@@ -22,8 +22,8 @@ type contexts struct {
 var (
 	rewardsID = []byte("all")
 	biasID    = []byte("bias") // the feature that is 1 in every context; the converter makes none with this name
-	// centersID is no feature. Its sums weight each pull as those of the bias do, but add up the mean rewards
-	// on which the pulls were centered.
+	// centersID is not a feature. Its sums weight each pull as those of the bias do, but add up the
+	// mean rewards on which the pulls were centered.
 	centersID = []byte("centers")
 )
 
@@ -100,8 +100,8 @@ func (c contexts) total(w *workspace) sums {
 	return total(w.byArm)
 }
 
-// learn learns the reward of an arm in a context. If it corrects a reward of 0 that was learned for the
-// same choice, it is no further pull.
+// learn learns the reward of an arm in a context. If it corrects a reward of 0 that was learned for
+// the same choice, it does not count as another pull.
 func (c contexts) learn(v *fv.Vector, arm uint32, reward float64, corrects bool, w *workspace) {
 	earlier := c.total(w)
 	reward = truncate(reward, earlier)
@@ -131,8 +131,8 @@ func (c contexts) learn(v *fv.Vector, arm uint32, reward float64, corrects bool,
 type pull struct {
 	context  *fv.Vector
 	reward   float64
-	mean     float64 // of all rewards
-	corrects bool    // as in learn
+	mean     float64 // the mean of all rewards
+	corrects bool    // whether the reward corrects a presumed 0
 }
 
 // regress adds a pull to the regression of an arm, given its present weights for the context's features.
@@ -147,7 +147,7 @@ func (c contexts) regress(t pull, arm uint32, weights []weight, steps uint64) {
 	surprise := t.reward - t.mean - e.gain
 	i = 0
 	for id, x := range featuresOf(t.context) {
-		// Given the other weights, the reward measures this one, with their uncertainty as further noise.
+		// Given the other weights, the reward measures this weight, with their uncertainty as further noise.
 		noise := 1 + max(e.variance-x*x*weights[i].variance, 0)
 		measured := sums{n: x * x / noise, sum: x * (surprise + x*weights[i].mean) / noise}
 		if t.corrects {
@@ -165,7 +165,7 @@ func (c contexts) regress(t pull, arm uint32, weights []weight, steps uint64) {
 // wrong one then does little harm. Rewards of 0 or 1 stay as they are, however rare the ones are.
 // So does any 0, because the correction of a presumed one adds the whole reward.
 func truncate(reward float64, all sums) float64 {
-	const enough = 100 // pulls
+	const enough = 100 // the pulls needed before rewards are truncated
 	mean, deviation := all.spread()
 	if reward == 0 || all.n < enough || deviation <= 1e-6*math.Abs(mean) || all.sum == 0 && all.squares == 0 {
 		return reward

@@ -8,7 +8,7 @@ import (
 type offer struct {
 	estimates     []estimate
 	probabilities []float64
-	all           sums // of the rewards so far
+	all           sums // the sums of all rewards so far
 }
 
 // counterfactual returns the doubly robust estimate of what a random arm would have earned (Dudík, Langford
@@ -43,13 +43,13 @@ func (o offer) counterfactual(chosen int, explored sums) (c evaluation.Counterfa
 // explores reports whether a choice with the weight of a counterfactual was clearly less probable than at random.
 func explores(weight float64) bool { return weight > 2 }
 
-// counterfactuals keeps those of the choices that can still get a reward. They are only in memory.
+// counterfactuals keeps the counterfactuals of the choices that can still get a reward. They are only in memory.
 type counterfactuals struct {
 	byChoice map[uint64]evaluation.Counterfactual // by sequence number
-	explored sums                                 // of about the latest thousand explored rewards
+	explored sums                                 // the sums of about the latest thousand explored rewards
 }
 
-// maxCounterfactuals bounds their memory. Further choices are not compared with random ones.
+// maxCounterfactuals bounds the memory of counterfactuals. Further choices are not compared with random ones.
 const maxCounterfactuals = 100_000
 
 func (c *counterfactuals) add(choice uint64, o offer, chosen int) {

@@ -32,8 +32,8 @@ func (s sums) spread() (mean, deviation float64) {
 
 // evidence is the sums of a player or a feature for all arms.
 type evidence struct {
-	steps uint64    // by which earlier evidence has aged
-	arms  []armSums // in ascending order
+	steps uint64    // the number of steps by which this evidence ages earlier evidence
+	arms  []armSums // sorted by arm
 }
 
 type armSums struct {
@@ -76,7 +76,7 @@ func (e *evidence) age(later *evidence, aging aging) {
 	for i := range e.arms {
 		a := &e.arms[i]
 		laterPulls := 0.0
-		if len(later.arms) > 0 { // which spares each pull a search for each arm
+		if len(later.arms) > 0 { // the test spares each pull a search per arm
 			laterPulls = later.pulls(a.arm)
 		}
 		a.sums = d.of(a.sums, laterPulls)
@@ -94,15 +94,15 @@ func newLedger(a *arms, aging aging) ledger {
 	return ledger{shared.New(evidenceKind(a, aging)), aging, a}
 }
 
-// record ages the evidence with an id by some steps, and adds to the sums of an arm.
+// record ages the evidence with an id by the given steps, and adds to the sums of an arm.
 func (l ledger) record(id []byte, arm uint32, s sums, steps uint64) {
 	e := l.Own(l.Row(id))
 	e.age(&evidence{steps: steps}, l.aging)
 	e.add(arm, s)
 }
 
-// load returns the sums with an id by the numbers of arms, in memory if it is large enough.
-// The result is that of merging the parts of the evidence.
+// load returns the sums for an id, indexed by arm number and merged over all parts. It reuses
+// memory if that is large enough.
 func (l ledger) load(memory []sums, id []byte) []sums {
 	byArm := zeros(memory, l.arms)
 	row := l.Find(id)

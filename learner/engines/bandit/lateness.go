@@ -11,18 +11,18 @@ import "math"
 // only approximately, so a client that reports every reward should rarely meet a presumption.
 type lateness struct {
 	rewarded   uint64  // the latest choice with a reward
-	reordering float64 // by how many choices rewards have lately been overtaken at most
-	peak       float64 // the same since the start
-	calm       int     // the rewards since that has increased
+	reordering float64 // the most choices by which a recent reward has been overtaken
+	peak       float64 // the largest reordering since the start
+	calm       int     // the number of rewards since peak last increased
 	reported   sums
-	earlier    float64 // rewards that were reported before a restart
+	earlier    float64 // the number of rewards reported before a restart
 }
 
 const (
 	maxReordering = 100_000
 	// reorderingDecay is the factor by which each reward reduces the reordering.
 	reorderingDecay = 0.99
-	// The reordering is trusted after these numbers of calm rewards: the first if all arrive in order.
+	// The reordering is trusted after leastCalm calm rewards if all arrive in order, and otherwise after enoughCalm.
 	leastCalm, enoughCalm = 5, 16
 	// young is the number of choices during which a wrong 0 far from all rewards does lasting harm.
 	young = 1000
@@ -39,7 +39,7 @@ func (l *lateness) reward(choice uint64, reward float64) {
 	l.reordering = max(l.reordering*reorderingDecay, late)
 }
 
-// omitted returns the share of choices without a reward, up to the latest one that has got it.
+// omitted returns the share of choices without a reward, up to the latest rewarded choice.
 func (l *lateness) omitted() float64 { return max(1-(l.earlier+l.reported.n)/float64(l.rewarded+1), 0) }
 
 // distant reports whether rewards differ, but much less from each other than from 0. A wrong 0 then
@@ -52,7 +52,7 @@ func (l *lateness) distant() bool {
 // complete reports whether the client seems to report every reward, as with ratings or response times.
 func (l *lateness) complete() bool { return l.distant() && l.omitted() < 0.5 }
 
-// overdue reports whether a choice is presumed to have brought 0.
+// overdue reports whether a choice is presumed to have the reward 0.
 func (l *lateness) overdue(choice uint64) bool {
 	patience := 1.5
 	switch {

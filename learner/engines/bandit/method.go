@@ -11,11 +11,11 @@ import (
 // file of its own and list it in methods.
 type method struct {
 	parameter string // the name of the method's only parameter, x; empty if it has none
-	condition string // on x, for error messages
+	condition string // the condition on x, for error messages
 	valid     func(x float64) bool
 
 	unseeded bool // uses no random numbers
-	lenient  bool // a reward for an unknown arm is no error
+	lenient  bool // a reward for an unknown arm is not an error
 	binary   bool // rewards are 0 or 1
 
 	// choose returns the place of the chosen arm. There is at least one arm.
@@ -38,7 +38,7 @@ var methods = map[string]*method{
 // history is a player's results with each arm, in the order of registration.
 type history struct {
 	arms  []armInfo
-	pulls int64     // of all arms, including those that were deleted
+	pulls int64     // the total pulls of all arms, including deleted arms
 	odds  []float64 // relative probabilities of the arms, as some methods compute them
 }
 

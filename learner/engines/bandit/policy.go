@@ -7,7 +7,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/kernels/mt19937"
 )
 
-// The rules by which the method adaptive chooses. Arms are given by their places in a list.
+// This file has the rules by which the method adaptive chooses. Arms are identified by their places in a list.
 
 func total(arms []sums) (all sums) {
 	for _, s := range arms {
@@ -82,7 +82,7 @@ func probabilities(dst []float64, all sums, pulls float64, estimates []estimate,
 	return dst
 }
 
-// pick returns the index in whose share of the interval from 0 to 1 a number lies.
+// pick returns the index that x, between 0 and 1, selects from the cumulative probabilities.
 func pick(probabilities []float64, x float64) int {
 	for i, p := range probabilities {
 		if x -= p; x < 0 {

@@ -54,10 +54,10 @@ func (b *Burst) process(k *keyword, leaving int) {
 	k.leaving = leaving
 }
 
-// Calls that count documents are recorded with the keywords that are processed,
-// if these have changed, because the ring is not known when calls are repeated.
+// Calls that count documents are recorded with the keywords that are processed, if that set has
+// changed, because the ring is not known when calls are replayed.
 
-// assignFor is like assign for such a call.
+// assignFor is like assign for a call that counts documents.
 func (b *Burst) assignFor(c *engine.Call) {
 	if c.Replaying() {
 		if a, err := c.Bytes(nil); err == nil && len(a) == len(b.keywords) {

@@ -12,7 +12,7 @@ import "math"
 // burst if it is empty, or costs more than costcut_threshold·ln n more in the bursty state. The
 // sequence of states with the lowest cost determines the bursts.
 type automaton struct {
-	cut       float64   // a burst is cut off if it costs more than the quiet state by this
+	cut       float64   // a burst is cut off if it costs this much more than the quiet state
 	logN      float64   // ln n
 	weights   []float64 // the result, see run
 	costs     []costs
@@ -23,7 +23,7 @@ type automaton struct {
 // costs are the costs of a batch in the quiet and in the bursty state.
 type costs [2]float64
 
-// States.
+// The states of the automaton.
 const (
 	quiet = iota
 	bursty

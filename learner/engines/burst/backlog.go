@@ -5,8 +5,8 @@ import (
 	"sync"
 )
 
-// backlog has documents that the series have not counted yet, so that a call need not visit every keyword. It takes only
-// those of batches that all series have. When a series catches up has no effect on its results.
+// backlog has documents that the series have not counted yet, so that a call need not visit every keyword. It takes
+// only documents of batches that all series have. When a series catches up has no effect on its results.
 type backlog struct {
 	mu      sync.Mutex // lets queries catch up, although they share the model's lock
 	batches []deferred
@@ -19,13 +19,13 @@ const maxDeferred = 32
 type deferred struct {
 	index    float64
 	all      int32
-	limit    int32 // of all, beyond which the count of a series would overflow
+	limit    int32 // the largest value of all that overflows no series' count
 	bySeries []lag // nil while there are no documents
 }
 
 // lag says what a series lacks of a deferred batch.
 type lag struct {
-	counted  int32 // the part of deferred.all that it has
+	counted  int32 // the part of deferred.all that the series has counted
 	relevant int32 // how many of the other documents have its keyword
 }
 
@@ -55,7 +55,7 @@ func (l *backlog) add(index float64, n int32, hits []int, relevant []int32) (tak
 	return true
 }
 
-// apply adds the documents of a deferred batch to the series with a number. The caller must settle that.
+// apply adds the documents of a deferred batch to series i. The caller must settle the series.
 func (b *baseline) apply(d *deferred, i int) {
 	if d.all == 0 || d.bySeries[i].counted == d.all {
 		return
@@ -79,7 +79,7 @@ func (b *baseline) applyAll() {
 	}
 }
 
-// current returns the series with a number, with all documents.
+// current returns series i after it has caught up with the backlog.
 func (b *baseline) current(i int) *series {
 	b.backlog.mu.Lock()
 	defer b.backlog.mu.Unlock()

@@ -23,14 +23,14 @@ type baseline struct {
 	now       float64  // the index of the present batch
 	found     []uint64 // the set of keywords in a document
 	relevant  []int32  // by keyword, in documents that have not been counted yet
-	hits      []int    // the keywords in these documents
+	hits      []int    // the keywords whose count in relevant is not 0
 	unsettled bool     // whether the present call has changed all series
 	mixables  []engine.Mixable
 
 	uncounted, discarded lossWarning
 }
 
-// maxIndex limits the indexes of batches to those that are exact.
+// maxIndex limits the indexes of batches to those that a float64 represents exactly.
 const maxIndex = 1 << 52
 
 func newBaseline(cfg *config.Value, env engine.Env) (engine.Engine, error) {

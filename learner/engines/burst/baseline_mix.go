@@ -19,7 +19,7 @@ type countsMixable struct {
 	baseline *baseline
 }
 
-// counts are those of batches, by keyword and index.
+// counts holds the counts of batches, by keyword and batch index.
 type counts map[string]map[float64]count
 
 func newCountsMixable(b *baseline) countsMixable {

@@ -25,14 +25,14 @@ import (
 // Burst is the engine of the burst service with the original's method.
 type Burst struct {
 	options options
-	peers   engine.Peers // nil if there are none; then every keyword is processed
+	peers   engine.Peers // nil without peers; then every keyword is processed
 	combine bool         // as in engine.Env
 
 	byName     map[string]*keyword
 	keywords   []*keyword              // in the order of their names
-	scanner    atomic.Pointer[scanner] // for the processed ones; nil when they have changed
-	generation uint64                  // of the ring that they were assigned by; 0 if they were not
-	reassigned bool                    // whether that has changed since it was recorded
+	scanner    atomic.Pointer[scanner] // finds the processed keywords; nil when they have changed
+	generation uint64                  // the generation of the ring by which keywords were assigned; 0 if they were not
+	reassigned bool                    // whether the assignment has changed since it was journaled
 	automaton  *automaton
 	scratch    sync.Pool // of *scratch
 	mixable    mixable

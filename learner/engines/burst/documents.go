@@ -22,7 +22,7 @@ type scratch struct {
 	documents [chunk]document
 	rejected  [chunk]bool
 	sets      []uint64 // a set of keywords for each document
-	words     int      // the size of such a set
+	words     int      // the size of each set, in words
 }
 
 // addDocuments counts documents and returns how many of them were counted for

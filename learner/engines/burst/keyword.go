@@ -13,8 +13,8 @@ type keyword struct {
 	scaling, gamma float64 // how much higher the rate is in a burst, and how much it costs to enter one
 
 	results []result // newest first
-	// oldest is the start of the oldest result that is new since the last MIX,
-	// and since that of the oldest since the last diff; none if there is none.
+	// oldest and since are the starts of the oldest results that changed after the last MIX and the
+	// last diff; none if no result did.
 	oldest, since float64
 
 	processed bool     // whether documents are counted here

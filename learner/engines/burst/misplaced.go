@@ -6,7 +6,7 @@ import "github.com/jubatus/jubatus-go/internal/cell"
 // once they had filled it, all right documents would be too old. Distance alone proves nothing, because the present is
 // also far ahead of a backfill.
 
-// isFarAhead reports whether the batch later is more than a thousand histories after the batch earlier.
+// isFarAhead reports whether the batch later is more than a thousand history lengths after the batch earlier.
 func (o *options) isFarAhead(later, earlier float64) bool {
 	const histories = 1000
 	return later-earlier > histories*float64(o.stored)
@@ -14,7 +14,7 @@ func (o *options) isFarAhead(later, earlier float64) bool {
 
 // hasSmallerUnit reports whether the batch earlier has a Unix time, and the batch later has one in a smaller unit.
 func (o *options) hasSmallerUnit(later, earlier float64) bool {
-	const leastRatio = 400 // of a time in milliseconds to one in seconds
+	const leastRatio = 400 // the least ratio of a time in milliseconds to a time in seconds
 	return later > leastRatio*earlier && cell.LikeUnixTime(earlier*o.interval)
 }
 

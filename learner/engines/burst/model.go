@@ -141,7 +141,7 @@ func (b *Burst) Unpack(r *mpack.Reader, from engine.Source) (commit func(), err 
 	}, nil
 }
 
-// combined returns the keywords of two servers, each from the one that has processed it. Others can lack older windows.
+// combined returns the keywords of two servers, each from the server that has processed it. Other servers can lack older windows.
 func combined(before, next []*keyword) []*keyword {
 	for _, k := range before {
 		switch i, found := slices.BinarySearchFunc(next, k.name, byName); {
@@ -154,8 +154,8 @@ func combined(before, next []*keyword) []*keyword {
 	return next
 }
 
-// keepHistory adds this server's results that precede a peer's oldest, if both have that one. MIX gives a server
-// that does not process a keyword no results before the first that it has received.
+// keepHistory adds this server's results that precede a peer's oldest, if both servers have that oldest result. MIX
+// gives a server that does not process a keyword no results before the first that it has received.
 func (b *Burst) keepHistory(peers []*keyword) {
 	for _, k := range peers {
 		own := b.byName[k.name]

@@ -17,18 +17,18 @@ type scanner struct {
 	keywords []*keyword
 	always   []int32 // the empty keyword
 
-	classes [256]uint8 // of bytes
+	classes [256]uint8 // the class of each byte
 	width   int        // how many classes there are
 	dense   int        // how many states have rows
 	rows    []int32
 
-	edges  []int32 // of state s: edges[s] up to edges[s+1] in labels and next
+	edges  []int32 // the edges of state s are edges[s] up to edges[s+1] in labels and next
 	labels []byte
 	next   []int32
 	fail   []int32
 
 	word   []int32 // the keyword that ends at a state, or -1
-	suffix []int32 // the longest suffix of a state where one ends: s itself or shorter; 0 if none
+	suffix []int32 // by state: its longest suffix, possibly itself, at which a keyword ends; 0 if none
 }
 
 // rowBudget is the maximum number of transitions in rows: 2 MiB.

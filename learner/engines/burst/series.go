@@ -9,9 +9,9 @@ import (
 // keyword.oldest and keyword.since, are indexes of batches.
 type series struct {
 	*keyword
-	origin  trend   // after the batches that were dropped
-	batches []tally // those with documents, the oldest first
-	settled int     // how many of these have a valid trend
+	origin  trend   // the trend after the batches that were dropped
+	batches []tally // the batches with documents, the oldest first
+	settled int     // how many batches have a valid trend
 	mixing  bool    // whether the result of a MIX may have counts for this keyword, not for a removed one
 
 	leftAt    *float64 // the latest batch before the last leap far ahead, or nil; it is not stored

@@ -1,6 +1,6 @@
 package burst
 
-// share is a number of documents, and of those with a keyword. They are fractions after a decay.
+// share counts documents, and those that contain a keyword. The counts are fractional after a decay.
 type share struct{ all, relevant float64 }
 
 func (c count) share() share { return share{float64(c.all), float64(c.relevant)} }
@@ -53,11 +53,11 @@ type trend struct {
 	normal share   // the baseline: batches that were not in a burst
 	raised share   // the latest batches, if they are in a burst or may be the beginning of one
 	credit float64 // in a burst: how much evidence against it would end it; otherwise 0
-	length float64 // of the burst, in batches
+	length float64 // the length of the burst, in batches
 	last   float64 // the index of the latest batch
 }
 
-// Evidence is a log-likelihood ratio.
+// Evidence is measured as a log-likelihood ratio.
 const (
 	beginning = 8.0 // the evidence that begins a burst, if gamma is 1
 	maxCredit = 4.5
@@ -66,7 +66,7 @@ const (
 	maxLength = 1000 // batches after which the rate of a burst is the normal one
 	maxGap    = 100  // batches without documents that end a burst
 
-	// Each batch fades the earlier ones by a factor, if they have more than a number of documents.
+	// Each batch decays the earlier counts by a factor, once they exceed a minimum number of documents.
 	normalDecay, normalDocuments = 0.99, 10000
 	burstDecay, burstDocuments   = 0.8, 100
 )
@@ -94,7 +94,7 @@ func (t trend) next(index float64, batch share, scaling, gamma float64) (_ trend
 		}
 		t.raised, t.credit, t.length = share{}, 0, 0
 	}
-	// A burst begins with one striking batch, or with several that are so together.
+	// A burst begins with one striking batch, or with several that are striking together.
 	run, threshold := t.raised.plus(batch), beginning*gamma
 	for _, s := range [...]share{batch, run} {
 		if !s.reaches(high) {

@@ -10,7 +10,7 @@ import (
 // warningPause is the shortest time between two warnings of one kind.
 const warningPause = 10 * time.Minute
 
-// The warnings. Each has a verb for the number of losses since the last one.
+// The formats of the warnings. Each has a formatting verb for the number of losses since the last warning.
 const (
 	uncountedWarning = "documents were not counted (%d), because their positions are invalid, or too far before those of other documents. " +
 		"If those others are wrong, remove and add the keywords"

@@ -7,7 +7,7 @@ import (
 
 // options are the parameters of the configuration.
 type options struct {
-	batches  int     // of a window
+	batches  int     // the number of batches in a window
 	interval float64 // the length of a batch
 	stored   int     // how many windows of a keyword are kept
 	reused   int     // how many batches keep their state in the next window

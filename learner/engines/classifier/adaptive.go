@@ -29,7 +29,7 @@ type adaptiveMethod struct {
 	probabilities bool                // whether scores are probabilities
 	quality       *quality            // nil if evaluation is off
 
-	// learn is the update of the edition.
+	// learn is the update rule of the configured edition.
 	learn func(t *adaptive.Table, v *fv.Vector, s *adaptive.Scores, y adaptive.Label)
 }
 

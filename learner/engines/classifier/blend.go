@@ -16,8 +16,8 @@ func (a *adaptiveMethod) handles(v *fv.Vector) bool {
 	return a.network != nil && neural.Handles(v.Inputs, len(a.table.Listing()))
 }
 
-// score returns the scores of a vector in the order of the listing. Their softmax, with the table's
-// factor, is the blend of the probabilities. Unless it learns, the network is only asked if it matters.
+// score returns the scores of a vector in the order of the listing. Their softmax, with the table's factor,
+// is the blend of the probabilities. Unless learns is set, the network is evaluated only if it matters.
 func (a *adaptiveMethod) score(v *fv.Vector, m *scratch, learns bool) []float64 {
 	a.table.Score(v, &m.adaptive)
 	listing, blend := a.table.Listing(), &m.blend
@@ -50,7 +50,7 @@ func (a *adaptiveMethod) score(v *fv.Vector, m *scratch, learns bool) []float64 
 	return m.sums
 }
 
-// effects returns those of the columns on the network, for the vector that was scored last.
+// effects returns the effects of the columns on the network, for the vector that was scored last.
 func (a *adaptiveMethod) effects(v *fv.Vector, m *scratch) []neural.Effect {
 	if m.blend.Share == 0 {
 		return nil

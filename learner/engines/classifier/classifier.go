@@ -30,16 +30,16 @@ type Classifier struct {
 type method interface {
 	vectors.Model
 
-	// train learns from a datum and its vector, which is sorted and has no key
-	// twice. Before, it evaluates the current answer.
+	// train learns from a datum and its vector, which is sorted and has no key twice. It first
+	// evaluates the current answer.
 	train(label []byte, d *datum.Datum, v *fv.Vector, s *scratch) error
 	// classify appends [[label, score]…] for a vector.
 	classify(out []byte, v *fv.Vector, s *scratch) []byte
 	// explain returns how the scores of all labels come about. It may sort the
 	// vector.
 	explain(v *fv.Vector, s *scratch) []explanation
-	// blame returns what spoke for the answer and against the right label. The
-	// vector is one for train.
+	// blame returns the features that favored the answer over the right label. The vector must be
+	// as train requires.
 	blame(label, answer string, v *fv.Vector, s *scratch) []evaluation.Feature
 	// evaluateWith sets where train records its answers.
 	evaluateWith(q *quality)

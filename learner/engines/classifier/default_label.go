@@ -20,7 +20,7 @@ func readDefaultLabel(cfg *config.Value, store *waiting.Store) (*config.Value, e
 	return cfg.Without(waiting.DefaultMember), nil
 }
 
-// judgeLabel is waiting.Default.Judge.
+// judgeLabel implements waiting.Default.Judge.
 func judgeLabel(out, encoded, answer []byte) ([]byte, error) {
 	r := mpack.NewReader(encoded)
 	label, err := r.Raw()

@@ -104,8 +104,8 @@ func (l *linearModel) train(label []byte, d *datum.Datum, v *fv.Vector, m *scrat
 	return nil
 }
 
-// evaluate records the answer to an example with known scores: its label y, which
-// may be NoLabel, if right is set, otherwise r.
+// evaluate records the answer to an example with known scores. The answer is y, which may be
+// NoLabel, if right is set, otherwise r.
 func (l *linearModel) evaluate(label []byte, y, r linear.Label, right bool, d *datum.Datum, v *fv.Vector, m *scratch) {
 	s := &m.scores
 	x := evaluation.Answer{Right: right}

@@ -17,16 +17,16 @@ import (
 
 // scratch is memory that training and classifying reuse.
 type scratch struct {
-	scores   linear.Scores   // of linear methods
+	scores   linear.Scores   // for linear methods
 	sums     []float64       // scores in the order of the labels
-	adaptive adaptive.Scores // of the method adaptive, like the next
+	adaptive adaptive.Scores // for the method adaptive
 	blend    neural.Answer
-	search   instances.Search // of neighbors, like the next
+	search   instances.Search // for the nearest-neighbor methods
 	prefix   []byte
 
 	encoded   []byte // an answer that is evaluated
 	decoded   scoreList
-	evaluated bool // the answer to what is trained is evaluated already
+	evaluated bool // whether the answer to the current example has been evaluated already
 }
 
 // storesRows reports whether the method of a configuration answers from stored examples.

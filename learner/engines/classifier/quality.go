@@ -67,8 +67,8 @@ func (c Classifier) scaleOf(p evaluation.Prediction) scoreScale {
 	return scale
 }
 
-// predict appends a evaluation.Prediction. It has no scores if no key of the vector's datum is known. Its extra
-// bytes are the factor of the scores.
+// predict appends an evaluation.Prediction. It has no scores if no key of the vector's datum is
+// known. Its extra bytes are the factor of the scores.
 func (c Classifier) predict(out []byte, v *fv.Vector, s *scratch) []byte {
 	if v.Unknown() {
 		out = mpack.AppendArrayHeader(out, 0)
@@ -78,7 +78,7 @@ func (c Classifier) predict(out []byte, v *fv.Vector, s *scratch) []byte {
 	return mpack.AppendRaw(c.quality.answers().Guess().Append(out), mpack.AppendFloat64(nil, c.scale().factor))
 }
 
-// predictionFunc appends the result of predict, given a evaluation.Prediction.
+// predictionFunc appends the result of predict, given an evaluation.Prediction.
 type predictionFunc = func(out []byte, id string, stored []byte) []byte
 
 // probabilityFunc returns the probability of the label with the best score. The model is locked.
@@ -112,7 +112,7 @@ func (probability probabilityFunc) appendPrediction(out []byte, id string, store
 	return mpack.AppendFloat64(out, probability(list.scores, best))
 }
 
-// softmax returns the probability of the best of some scores, which a factor turns into log odds.
+// softmax returns the probability of scores[best]. factor converts the scores to log odds.
 func softmax(scores []float64, best int, factor float64) float64 {
 	sum := 0.0
 	for _, score := range scores {

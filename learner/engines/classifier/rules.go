@@ -30,7 +30,7 @@ var rules = map[string]*rule{
 	"NHERD":      &nherd,
 }
 
-// aliases are other names of these.
+// aliases are alternative names of the rules.
 var aliases = map[string]string{
 	"passive_aggressive":   "PA",
 	"passive_aggressive_1": "PA1",
@@ -45,7 +45,7 @@ type example struct {
 	vector   *fv.Vector
 	right    bool    // whether its label has the best score already
 	margin   float64 // that label's score minus the best of the others
-	variance float64 // of the margin; 0 for rules without variances
+	variance float64 // the variance of the margin; 0 for rules without variances
 }
 
 // change is how the weights of the right label change for an example. The

@@ -25,7 +25,7 @@ type stackedEngine struct {
 	counts            *shared.Counts
 	mixables          []engine.Mixable
 	unlearner         unlearner.Unlearner    // nil for none
-	maxLabels         int                    // of the unlearner
+	maxLabels         int                    // the capacity of the unlearner
 	limit             labelLimit             // applies without an unlearner
 	probabilities     bool                   // whether scores are probabilities
 	quality           *evaluation.Answers    // nil if evaluation is off
@@ -112,7 +112,7 @@ func (e *stackedEngine) Handlers() map[string]engine.Handler {
 	return handlers
 }
 
-// hasRoom reports whether the unlearner has room for all of some labels.
+// hasRoom reports whether the unlearner has room for all the given labels.
 func (e *stackedEngine) hasRoom(labels iter.Seq[[]byte]) bool {
 	added := map[string]bool{}
 	for label := range labels {
@@ -234,7 +234,7 @@ func (e *stackedEngine) appendScores(out []byte, s *stacked.Scratch) []byte {
 	return out
 }
 
-// predict appends a evaluation.Prediction. It has no scores if no key of the row is known.
+// predict appends an evaluation.Prediction. It has no scores if no key of the row is known.
 func (e *stackedEngine) predict(out []byte, row *rows.Row, s *stacked.Scratch) ([]byte, error) {
 	memo, err := e.model.Predict(row, s)
 	if err != nil {
@@ -328,7 +328,7 @@ func (e *stackedEngine) Quality() []engine.Metric { return e.quality.Quality() }
 // Examples returns the number of examples of all labels.
 func (e *stackedEngine) Examples() uint64 { return sumCounts(e.counts.AppendAll(nil)) }
 
-// Bound makes the model stay within some bytes, and returns the function that reports why it cannot.
+// Bound limits the model to bytes. The returned function reports why the model cannot stay within the limit.
 func (e *stackedEngine) Bound(bytes uint64) (overflow func() error) {
 	e.handlers.Limit = bytes
 	e.model.SetLimit(bytes)
@@ -355,7 +355,7 @@ func (*stackedEngine) PacksArrays() {}
 // Mixables implements engine.Engine.
 func (e *stackedEngine) Mixables() []engine.Mixable { return e.mixables }
 
-// LinearWeights is that of the model, for jubadump.
+// LinearWeights yields the model's linear weights, for jubadump.
 func (e *stackedEngine) LinearWeights(yield func(feature, label string, weight float64)) {
 	e.model.LinearWeights(yield)
 }

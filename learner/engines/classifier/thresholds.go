@@ -8,7 +8,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked"
 )
 
-// This file gives the thresholds the answers that the evaluation gets. An answer with a single label ranks nothing, and is left out.
+// This file feeds the evaluated answers to the thresholds. An answer with a single label ranks nothing, and is left out.
 
 // remember counts the answer to an example. name returns the label of a score.
 func (e *stackedEngine) remember(label []byte, row *rows.Row, scores []float64, name func(place int) string) {
@@ -18,7 +18,7 @@ func (e *stackedEngine) remember(label []byte, row *rows.Row, scores []float64, 
 	}
 }
 
-// inSample reports whether an answer with some labels counts. With many, counting all would slow learning down by a twentieth.
+// inSample reports whether an answer is counted. With many labels, counting every answer would slow learning by 5 %.
 func (e *stackedEngine) inSample(row *rows.Row, labels int) bool {
 	const manyLabels, first, oneIn = 16, 2000, 4
 	return labels <= manyLabels || e.model.Examples() < first || layers.Scramble(row.Print+e.model.Examples())%oneIn == 0

@@ -23,10 +23,10 @@ func (c Classifier) Score(x trial.Example, answer []byte) trial.Score {
 	return score(x, p, c.scaleOf(p), 1)
 }
 
-// Measure is like that of Classifier.
+// Measure is like Classifier.Measure.
 func (*stackedEngine) Measure() (query string, m trial.Measure) { return "classify", trial.LogLoss }
 
-// Score is like that of Classifier.
+// Score is like Classifier.Score.
 func (e *stackedEngine) Score(x trial.Example, answer []byte) trial.Score {
 	return score(x, evaluation.ReadPrediction(answer), scoreScale{probabilities: e.probabilities, factor: 1}, e.handlers.Weight(x.Datum))
 }

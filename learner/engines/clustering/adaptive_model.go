@@ -19,7 +19,7 @@ type streams struct {
 	env    engine.Env
 
 	common  *online.Stream
-	unmixed online.Sample  // this server's points that no MIX has had; none on a standalone server
+	unmixed online.Sample  // this server's points that have not been mixed; empty on a standalone server
 	local   *online.Stream // answers queries: common, followed by unmixed
 	sent    atomic.Uint64  // the clock of unmixed when the last diff was made
 

@@ -224,7 +224,7 @@ func (c Clustering) nearestCluster(out []byte, v *fv.Vector, _ *struct{}) ([]byt
 	return appendCluster(out, i, distance(v, centers.Center(i), c.Model.keys, c.Model.method.(centered).metric)), nil
 }
 
-// distance returns that between a vector and a center, whose features may be in any order.
+// distance returns the distance between a vector and a center, whose features may be in any order.
 func distance(v *fv.Vector, center sparse.Vector, k *sparse.Keys, metric sparse.Metric) float64 {
 	places := make(map[string]int, len(center.Keys))
 	for i, key := range center.Keys {

@@ -7,8 +7,8 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engines/clustering/sparse"
 )
 
-// combine adds those of another server's own points that belong to this one, which can be any: each
-// belongs to one. It keeps the sets of further servers, unless their own models are added, too. The
+// combine adds the share of another server's own points that falls to this server; each point falls
+// to exactly one. It keeps the sets of further servers, unless their own models are added, too. The
 // model has no clusters then.
 func (m *model) combine(from saved) {
 	m.rekey(from.keys)

@@ -41,7 +41,7 @@ func (x mixable) Diff(b []byte) []byte {
 // A diff has two sets for each server whose updates it has borrowed. Results have neither.
 const (
 	sharedPrefix   = "had:" // the points that the server has shared before
-	borrowedPrefix = "for:" // the further ones
+	borrowedPrefix = "for:" // the points added on the server's behalf
 )
 
 // encoded maps the ids of servers to their points, in encoded lists as they

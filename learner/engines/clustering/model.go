@@ -20,9 +20,9 @@ type model struct {
 
 	keys     *sparse.Keys
 	others   servers // the points of the other servers
-	loaded   names   // of the own points, as in the last file
+	loaded   names   // the names of the own points, as in the last loaded file
 	revision uint64
-	runs     uint32 // of the method
+	runs     uint32 // how often the method has run
 	last     run
 	maxKeys  int // the number of keys from which to look for unused ones
 
@@ -151,12 +151,12 @@ func (m *model) Unpack(r *mpack.Reader, from engine.Source) (commit func(), err 
 	}, nil
 }
 
-// join takes over a peer's points of other servers. The peer's own are only taken over if their name
-// is known; otherwise the peer shares them at the next MIX.
+// join takes over a peer's points of other servers. The peer's own are only taken over if their
+// name is known; otherwise the peer shares them at the next MIX.
 //
 // This server keeps its own points, which may be newer. If it has none, because it has just been
-// restarted, it restores them from the peer's. So it does if simple storage, which only grows, has
-// fewer: its state directory is an earlier copy.
+// restarted, it restores them from the peer's. It also does so if simple storage, which only grows,
+// has fewer: its state directory is an earlier copy.
 func (m *model) join(peer saved) {
 	m.others = nil
 	clear(m.borrowed)

@@ -9,28 +9,28 @@ import (
 )
 
 // Every server shares its points as a set with a name. The original and release e1f43a6 use the
-// server's address, and drop a set when a MIX lacks it. A set that is named after the server's id is
-// kept then: the server replaces it when it returns, with whichever address.
+// server's address, and drop a set when a MIX lacks it. A set that is named after the server's id
+// is kept then: the server replaces it when it rejoins, under any address.
 //
 // A packed model records the names of its own points as empty sets of other servers, which the
 // original and release e1f43a6 ignore.
 const (
 	idPrefix     = "id:"
 	ownPrefix    = "own:" // followed by the name of the model's own points
-	formerPrefix = "was:" // followed by one under which other servers may still have them
+	formerPrefix = "was:" // followed by a former name, under which other servers may still have the points
 )
 
 // lasting reports whether a set is kept while its server is absent.
 func lasting(name string) bool { return strings.HasPrefix(name, idPrefix) }
 
-// names are those of a model's own points.
+// names are the names under which a model's own points are shared.
 type names struct {
 	own    string   // empty if the points are named after an address
 	former []string // sorted; shared as empty sets until a MIX has replaced them
 }
 
-// names returns those of this model. A tool that replays a server's journal has no id, and
-// continues with that in the checkpoint.
+// names returns the names of this model's points. A tool that replays a server's journal has no id,
+// and continues with the name in the checkpoint.
 func (m *model) names() names {
 	n := m.loaded
 	if _, tool := m.env.Peers.(engine.Alone); m.env.Peers == nil || tool {

@@ -10,10 +10,10 @@ import (
 // run is what the method needs, besides the points, to find the same clusters again.
 type run struct {
 	fresh  uint64         // the number of points in the first level; later ones follow them
-	random mt19937.Source // before the run
+	random mt19937.Source // the generator's state before the run
 }
 
-// present returns what a run has that begins now.
+// present returns the state of a run that begins now.
 func (m *model) present() run {
 	r := run{fresh: uint64(len(m.storage.levels[0]))}
 	if g := m.method.generator(); g != nil {

@@ -7,8 +7,8 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// nested is an additional last argument with which a server does not call
-// others in turn. Other implementations ignore it.
+// nested is an additional last argument that keeps the called server from calling others in turn.
+// Other implementations ignore it.
 var nested = mpack.AppendBool(nil, true)
 
 // copied is like nested for get_node, which then also returns a nodeCopy.
@@ -64,7 +64,7 @@ func (g *Graph) ask(ctx context.Context, key []byte, q question) (from answerer,
 			continue
 		}
 		if passed && (answer != nil || i >= replicas && reached > 0) {
-			break // the last one only substitutes for another
+			break // the last server is only a stand-in for another
 		}
 		result, err := g.peers.Call(ctx, o, q.method, q.arguments...)
 		switch {
@@ -115,7 +115,7 @@ func (g *Graph) readAnswer(c *engine.Call, from engine.Peer, q request, answer [
 	d := mpack.Decode(&r)
 	size := d.Array()
 	n = nodeCopy{id: q.id, properties: readProperties(d)}
-	d.Skip() // edges that end there
+	d.Skip() // the incoming edges
 	out := readIDs(d)
 	if size == 4 {
 		if n = readNodeCopy(d); n.id != q.id {

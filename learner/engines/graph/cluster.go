@@ -18,18 +18,17 @@ const replicas = 2
 // because the client is waiting, too.
 const askTimeout = 2 * time.Second
 
-// A new node gets an id that is never used again. It is then created on the
-// first of its servers and after that on the others. If the first one fails, so
-// does the call, and the node is removed from there if possible. If another one
-// fails, a stand-in gets its replica if possible. An edge is created on the server
-// that was called and then on the other servers of its source.
+// A new node gets an id that is never used again. It is then created on the first of its owners and
+// after that on the others. If the first owner fails, so does the call, and the node is removed
+// from there if possible. If another one fails, a stand-in gets its replica if possible. An edge is
+// created on the server that was called and then on the other owners of its source.
 //
-// If a server lacks a node or an edge, after such a failure or because the ring
-// has changed, it calls the others when a client requests it. It forwards their
-// answer to read, and copies the node or edge to change it.
+// If a server lacks a node or an edge, after such a failure or because the ring has changed, it
+// calls the others when a client requests it. It forwards their answer to read, and copies the node
+// or edge to change it.
 //
-// The model is never locked while another server is called. A server that is
-// called by another one calls no others.
+// The model is never locked while another server is called. A server that is called by another one
+// calls no others.
 
 // get returns the handler of a method that returns a node or an edge.
 func (g *Graph) get(
@@ -77,8 +76,8 @@ func (g *Graph) change(
 	}
 }
 
-// changeOrAdopt locks the model and makes a change. If the node or edge is
-// missing, adopt copies it from another server before.
+// changeOrAdopt locks the model and makes a change. If the node or edge is missing, adopt copies it
+// from another server first.
 func (g *Graph) changeOrAdopt(c *engine.Call, q request, do func(q request) error, adopt func(c *engine.Call, q request)) error {
 	if g.mayAsk(c) {
 		adopt(c, q)
@@ -292,8 +291,8 @@ func (g *Graph) handleRemoveNode(c *engine.Call) error {
 	return nil
 }
 
-// removeNodeHere removes a node without edges, and notes that. If it has edges, it also stays
-// although another server, which lacks these, has removed it.
+// removeNodeHere removes a node without edges, and records the removal. A node with edges stays,
+// even if a server that lacks those edges has removed it.
 func (g *Graph) removeNodeHere(q request) error {
 	switch n := g.nodes.get(q.id); {
 	case n == nil || q.at == 0:
@@ -305,7 +304,7 @@ func (g *Graph) removeNodeHere(q request) error {
 	return g.removeNode(q.id)
 }
 
-// removeEdgeHere removes an edge, and notes that.
+// removeEdgeHere removes an edge, and records the removal.
 func (g *Graph) removeEdgeHere(q request) error {
 	if e := g.edges.get(q.id); e != nil && q.at > 0 {
 		g.removed.add(q.id, q.after(e.changed))

@@ -31,13 +31,13 @@ func appendID(b []byte, id uint64) []byte {
 // has some of them.
 type request struct {
 	key        []byte // the id of the node or of the edge's source, by which proxies choose servers
-	id         uint64 // of the node or the edge
+	id         uint64 // the id of the node or the edge
 	properties properties
 	at         uint64 // when the call changes the model, as in removals; 0 if standalone
 	copied     bool   // whether to return a nodeCopy, too
 }
 
-// after returns the time of a change that follows another one.
+// after returns a time for this change that is later than changed.
 func (q *request) after(changed uint64) uint64 {
 	if q.at == 0 {
 		return 0

@@ -59,7 +59,7 @@ func newExact(parameter *config.Value, env engine.Env) (engine.Engine, error) {
 }
 
 // nothingShared is a mixable without content: servers compute all answers from nodes and edges,
-// which MIX does not carry. The mixer still needs one to run commits and to cut journals.
+// which MIX does not carry. The mixer still needs a mixable to run commits and to cut journals.
 var nothingShared = []engine.Mixable{engine.Whole[struct{}]{
 	Get:    func() (none struct{}) { return none },
 	Set:    func(struct{}) {},
@@ -92,7 +92,7 @@ func (x *exact) Handlers() map[string]engine.Handler {
 
 		"clear": engine.Do0(func() (bool, error) { x.clear(); return true, nil }),
 
-		// Any query can be used at any time. Clients of edition 1 call these all the same.
+		// Any query can be used at any time. Clients of edition 1 call these methods anyway.
 		"add_centrality_query":       acknowledged(checkQuery),
 		"remove_centrality_query":    acknowledged(checkQuery),
 		"add_shortest_path_query":    acknowledged(checkQuery),

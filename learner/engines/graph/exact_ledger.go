@@ -12,7 +12,7 @@ import (
 // last changes, so that other servers can fetch only what is new.
 type ledger struct {
 	entries map[recordKey]*entry
-	log     []logged // ascending; those whose entries have changed since are outdated
+	log     []logged // in order of position; an element is outdated if its entry has changed since
 	end     cursor
 	next    uint64 // larger than the ids of all edges
 
@@ -22,7 +22,7 @@ type ledger struct {
 
 type entry struct {
 	record
-	position uint64 // of its last change; 0 if it was dropped
+	position uint64 // the log position of the entry's last change; 0 if the entry was dropped
 }
 
 type logged struct {
@@ -34,8 +34,8 @@ func (l logged) outdated() bool { return l.entry.position != l.position }
 
 // cursor is a position in the log of a ledger. It is not part of the model.
 type cursor struct {
-	// log is a random number. It changes if what was fetched before is no longer valid: after a
-	// restart, clear or load, and when tombstones are forgotten.
+	// log is a random number that identifies the log. It changes if what was fetched before is no
+	// longer valid: after a restart, clear or load, and when tombstones are forgotten.
 	log      uint64
 	position uint64
 }
@@ -85,7 +85,7 @@ func (l *ledger) merge(r *record) {
 	l.compact()
 }
 
-// release drops a record that other servers store, unless the ledger has more than that.
+// release drops a record that other servers store, unless the ledger has changes that r lacks.
 func (l *ledger) release(r record) {
 	if e := l.entries[r.key()]; e != nil && !r.join(&e.record) {
 		l.drop(e)
@@ -150,7 +150,7 @@ type page struct {
 	end     cursor
 	more    bool
 	records []record
-	server  string // the id of the server that has sent it; empty if that is unknown
+	server  string // the id of the server that sent the page; empty if unknown
 }
 
 // size returns about how many bytes a record has in a message.
@@ -163,7 +163,7 @@ func (r *record) size() int {
 }
 
 // since returns the records that have changed after a cursor, as many as fit into a message. For a
-// cursor of another log, it begins with the first.
+// cursor of another log, it begins with the first record.
 func (l *ledger) since(from cursor) page {
 	if from.log != l.end.log {
 		from.position = 0

@@ -20,7 +20,7 @@ const (
 
 // member is the engine of a server in a cluster in edition 2. Each update is stored on two servers,
 // and each read joins the records of all servers but at most one. It therefore sees every update
-// that was acknowledged before. The journal has only calls of put_records_here and clear.
+// that was acknowledged before. The journal records only calls of put_records_here and clear.
 type member struct {
 	exact
 	env    engine.Env
@@ -86,12 +86,12 @@ func nestedIn[T any](d *mpack.Decoder, read func(d *mpack.Decoder) T) T {
 	return v
 }
 
-// putArguments returns those of put_records_here.
+// putArguments returns the arguments of put_records_here.
 func putArguments(merged, released []record) [][]byte {
 	return [][]byte{mpack.AppendRaw(nil, appendRecords(nil, merged)), mpack.AppendRaw(nil, appendRecords(nil, released))}
 }
 
-// put merges some records into this server's and releases others. It records only what is new.
+// put merges the records in merged into this server's ledger and drops those in released. It journals only what is new.
 func (m *member) put(c *engine.Call, merged, released []record) {
 	c.RLock()
 	merged = slices.DeleteFunc(slices.Clone(merged), func(r record) bool { return !m.own.lacks(&r) })
@@ -113,7 +113,7 @@ func (m *member) put(c *engine.Call, merged, released []record) {
 	}
 }
 
-// stamp gives new records their times.
+// stamp assigns timestamps to new records.
 func (m *member) stamp(c *engine.Call, list ...record) []record {
 	now := m.env.Now()
 	c.RLock()
@@ -178,7 +178,7 @@ func (m *member) createEdge(c *engine.Call, e record) (id uint64, err error) {
 }
 
 // create replicates records, of which the last has a new id. If that fails, it removes the last one
-// again, because a call that is repeated gets another id.
+// again, because a call that is retried gets another id.
 func (m *member) create(c *engine.Call, list []record) error {
 	err := m.replicate(c, list)
 	if err != nil {
@@ -265,7 +265,7 @@ func (m *member) nextHolders(holders, candidates []engine.Peer) []engine.Peer {
 
 var errUnconfirmed = errors.New("too few servers have confirmed the update, which may or may not take effect")
 
-// send merges records into those of a server.
+// send merges records into a server's ledger.
 func (m *member) send(c *engine.Call, to engine.Peer, list []record) error {
 	if to.Self {
 		m.put(c, list, nil)

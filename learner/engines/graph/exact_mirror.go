@@ -15,31 +15,31 @@ import (
 // mirror is a cache of a cluster's whole graph: the join of the records on the servers that have
 // answered the last refresh. It is not part of the model, and has no effect on answers.
 type mirror struct {
-	begun atomic.Uint64 // the number of refreshes
+	begun atomic.Uint64 // the number of refreshes started
 
-	mu        wait.Mutex // guards what follows; it is held while other servers are called
+	mu        wait.Mutex // guards the following fields; held while other servers are called
 	refreshed uint64     // the number of the last refresh if it has succeeded, else 0
 	graph     *network
-	cursors   map[string]cursor // how much the graph has of each server, by its id
+	cursors   map[string]cursor // by server id: how far that server's log has been fetched
 }
 
 func (x *mirror) reset() { x.graph, x.cursors = newNetwork(true), map[string]cursor{} }
 
-// enoughCopies reports whether an update is on enough of the running servers, or machines, that every
-// read which enoughAnswers or enoughMachines accepts finds it.
+// enoughCopies reports whether an update is on so many of the running servers, or machines, that
+// every read accepted by enoughAnswers or enoughMachines finds it.
 func enoughCopies(copies, running int) bool {
 	return copies >= replicas || copies == 1 && running <= replicas
 }
 
-// enoughAnswers reports whether the servers that have answered have all updates. One member may be
-// missing. Of two servers, each also accepts updates alone, so that one must not be running.
+// enoughAnswers reports whether the servers that have answered have all updates. One member may be missing.
+// In a cluster of two, each server also accepts updates alone, so the missing server must not be running.
 func enoughAnswers(answered, running, members int) bool {
 	missing := max(members, running) - answered
 	return missing <= 0 || missing == 1 && (answered >= replicas || answered == running)
 }
 
-// enoughMachines reports whether all servers of one machine may be missing, given the number of machines
-// that have answered. Of two machines, each also accepts updates alone, so the other must not be running.
+// enoughMachines reports whether all servers of one machine may be missing, given the number of machines that
+// have answered. With two machines, each also accepts updates alone, so the missing one must not be running.
 func enoughMachines(answered int, allRunning bool) bool {
 	return answered >= replicas || answered == 1 && allRunning
 }
@@ -68,15 +68,15 @@ var errRestarted = errors.New("the graph was replaced meanwhile")
 // rebuilds is how often a refresh may find that the mirror has to be built again.
 const rebuilds = 3
 
-// refresh fetches what has changed on all servers. If the mirror has records that these may no
-// longer have, it begins again with an empty one.
+// refresh fetches what has changed on all servers. If the mirror has records that the servers may
+// no longer have, it starts over with an empty mirror.
 func (m *member) refresh(c *engine.Call) (err error) {
 	x := &m.mirror
 	if x.graph == nil {
 		x.reset()
 	}
 	var others []engine.Peer
-	if m.env.Peers.Members() != 1 { // the only server also answers without the coordination service
+	if m.env.Peers.Members() != 1 { // a cluster's only server answers even without the coordination service
 		if others, err = m.peers.inOrder(c.Context, "0"); err != nil {
 			return err
 		}
@@ -99,7 +99,7 @@ func (m *member) fetchAll(c *engine.Call, others []engine.Peer) error {
 	}
 	running, members := 1+len(others), m.env.Peers.Members()
 	answered := []engine.Peer{self}
-	var answeredIDs []string // of the other servers, as in the roster
+	var answeredIDs []string // the roster ids of the other servers that have answered
 	enough := func() bool {
 		if len(answered) >= max(members, running) {
 			return true
@@ -143,7 +143,7 @@ func (m *member) fetchAll(c *engine.Call, others []engine.Peer) error {
 	return err
 }
 
-// fetch adds what has changed on a server to the mirror. It returns the server's id in the roster, unless it is this one.
+// fetch adds what has changed on a server to the mirror. It returns the server's id in the roster, unless it is this server.
 func (m *member) fetch(c *engine.Call, from engine.Peer) (id string, err error) {
 	x := &m.mirror
 	for more := true; more; {
@@ -166,8 +166,8 @@ func (m *member) fetch(c *engine.Call, from engine.Peer) (id string, err error) 
 	return id, nil
 }
 
-// page returns the records of a server after a cursor. It fails for a server that is no member, whose answer must not
-// count as that of the member which had its address.
+// page returns the records of a server after a cursor. It fails for a non-member, which must not be
+// mistaken for the member that had its address.
 func (m *member) page(c *engine.Call, from engine.Peer, at cursor) (page, error) {
 	if from.Self {
 		return m.ownPage(c, at), nil

@@ -30,7 +30,7 @@ type link struct {
 	id, changed uint64
 	properties  properties
 	from, to    uint32 // the slots of its ends
-	outAt, inAt uint32 // its indexes in their lists
+	outAt, inAt uint32 // its indexes in the edge lists of from and to
 }
 
 func newNetwork(tombstones bool) *network {
@@ -41,8 +41,8 @@ func newNetwork(tombstones bool) *network {
 	return g
 }
 
-// exists reports whether the node is part of the graph. An edge keeps its ends there, even if
-// another server has removed them while it was created.
+// exists reports whether the node is part of the graph. An edge keeps its ends in the graph, even
+// if another server has removed them while it was created.
 func (v *vertex) exists() bool { return v.present() || len(v.in)+len(v.out) > 0 }
 
 // appendNode appends the result of get_node.
@@ -67,7 +67,7 @@ func (g *network) node(name string) (uint32, error) {
 	return 0, fmt.Errorf("there is no node %.100q", name)
 }
 
-// edge returns the record of an edge. If it does not exist, that is its tombstone or the zero record.
+// edge returns the record of an edge. For a missing edge, it returns the tombstone or the zero record.
 func (g *network) edge(id uint64) (record, error) {
 	r := g.stored(recordKey{id: id})
 	if !r.live {
@@ -94,7 +94,7 @@ func (g *network) stored(k recordKey) record {
 	}
 }
 
-// nodeRemoval is the decision of remove_node; see backend.change.
+// nodeRemoval returns the record that remove_node stores; see backend.change.
 func (g *network) nodeRemoval(name string) (record, error) {
 	slot, err := g.node(name)
 	if err != nil {
@@ -111,13 +111,13 @@ func (g *network) nodeRemoval(name string) (record, error) {
 	return v.removal(), nil
 }
 
-// edgeRemoval is the decision of remove_edge.
+// edgeRemoval returns the record that remove_edge stores.
 func (g *network) edgeRemoval(id uint64) (record, error) {
 	e, err := g.edge(id)
 	return e.removal(), err
 }
 
-// edgeUpdate is the decision of update_edge.
+// edgeUpdate returns the record that update_edge stores.
 func (g *network) edgeUpdate(id uint64, v edgeValue) (record, error) {
 	e, err := g.edge(id)
 	if err != nil {
@@ -196,7 +196,7 @@ func (g *network) detach(id uint64) {
 	}
 }
 
-// records returns those of all nodes and edges, in any order.
+// records returns the records of all nodes and edges, in any order.
 func (g *network) records() []record {
 	list := make([]record, 0, g.nodes.len()+g.edges.len())
 	for i := range g.nodes.rows {

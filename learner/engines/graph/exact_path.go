@@ -13,7 +13,7 @@ type search struct {
 
 // step is how a search has reached a node.
 type step struct {
-	from  uint32 // the slot of the node before, unless depth is 0
+	from  uint32 // the slot of the previous node, unless depth is 0
 	depth uint32
 }
 
@@ -86,10 +86,10 @@ func (s *search) meets(other *search) (middle uint32, met bool) {
 	return middle, met
 }
 
-// precedes reports whether the node in slot a has a smaller name than that in b.
+// precedes reports whether the node in slot a has a smaller name than the node in slot b.
 func (g *network) precedes(a, b uint32) bool { return g.nodes.rows[a].name < g.nodes.rows[b].name }
 
-// trace appends the nodes from one that was reached back to the start.
+// trace appends the nodes from v, which the search has reached, back to the start.
 func (s *search) trace(path []uint32, v uint32) []uint32 {
 	for ; s.reached[v].depth > 0; v = s.reached[v].from {
 		path = append(path, v)

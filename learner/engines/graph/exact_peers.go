@@ -20,7 +20,7 @@ type peerClient struct {
 	now func() time.Time
 
 	mu       sync.Mutex
-	timeouts map[string]time.Time // the last one, by the id of the server
+	timeouts map[string]time.Time // the time of the last timeout, by server id
 }
 
 // stallPeriod is how long a server is avoided after a timeout.
@@ -45,7 +45,7 @@ func (p *peerClient) call(ctx context.Context, to engine.Peer, method string, ar
 	return nil, fmt.Errorf("%s: %v", to.Addr, err)
 }
 
-// stalled reports whether a call of a server has timed out lately.
+// stalled reports whether a call to a server has timed out recently.
 func (p *peerClient) stalled(peer engine.Peer) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -54,7 +54,7 @@ func (p *peerClient) stalled(peer engine.Peer) bool {
 	return ok
 }
 
-// mayHang reports whether one of some servers is stalled, or shares its machine with one that is.
+// mayHang reports whether peer is stalled, or shares its machine with a stalled server in all.
 func (p *peerClient) mayHang(peer engine.Peer, all []engine.Peer) bool {
 	return slices.ContainsFunc(all, func(other engine.Peer) bool {
 		if !p.stalled(other) {

@@ -10,7 +10,7 @@ import (
 // rankCache has the scores for the latest queries, until the graph changes. Scores depend only on
 // the graph, never on earlier scores, so the cache has no effect on answers.
 type rankCache struct {
-	mu     sync.Mutex // among readers of the graph
+	mu     sync.Mutex // guards the cache among concurrent readers of the graph
 	recent []cachedRanks
 }
 
@@ -22,7 +22,7 @@ type cachedRanks struct {
 // cachedQueries is the size of a rankCache.
 const cachedQueries = 8
 
-// reset empties the cache. The graph has no readers.
+// reset empties the cache. The graph must have no readers.
 func (c *rankCache) reset() { c.recent = nil }
 
 // ranks returns the PageRank of the nodes that an encoded query selects, by slot. It is 0 for the others.
@@ -76,7 +76,8 @@ func (g *network) rank(q query, damping float64) []float64 {
 const (
 	// settled is the relative change of all scores at which the iteration ends.
 	settled = 1e-10
-	// maxIterations ends it if rounding errors are larger. By then, maxDamping has reduced any other error by 1e-21.
+	// maxIterations ends the iteration if rounding errors exceed settled. By then, maxDamping has reduced any other error by
+	// 1e-21.
 	maxIterations = 5000
 )
 

@@ -16,9 +16,9 @@ import (
 //
 // Times are nanoseconds since 1970 in a cluster, and counters on a standalone server.
 type record struct {
-	name       string // of a node, or of an edge's source; the ring assigns the record by it
-	target     string // of an edge; empty for a node
-	id         uint64 // of an edge
+	name       string // the name of a node, or of an edge's source; the record's key on the ring
+	target     string // an edge's target; empty for a node
+	id         uint64 // an edge's id
 	changed    uint64 // when it was last updated or removed; 0 if never
 	linked     uint64 // when an edge at a node was last created, which also creates the node
 	live       bool   // whether the last change was an update
@@ -57,12 +57,12 @@ func (r record) removal() record {
 	return r
 }
 
-// withEnds returns a new edge after the records that create its ends.
+// withEnds returns the records that create the ends of a new edge, followed by the edge.
 func (r record) withEnds() []record {
 	return []record{{name: r.name, linked: 1}, {name: r.target, linked: 1}, r}
 }
 
-// after returns a new record with a time that is now, or later if that is needed to follow old.
+// after returns the record with the time now, or with a later time if that is needed to supersede old.
 func (r record) after(old *record, now uint64) record {
 	if r.changed == 0 && r.linked > 0 {
 		r.linked = max(now, old.changed+1)
@@ -143,7 +143,7 @@ func readRecord(d *mpack.Decoder) (r record) {
 		r.target, r.id = d.String(), d.Uint64()
 		valid = r.changed > 0 && r.target != ""
 	}
-	if !valid || r.name == "" || max(r.changed, r.linked, r.id) > math.MaxInt64 { // which leaves room to count on
+	if !valid || r.name == "" || max(r.changed, r.linked, r.id) > math.MaxInt64 { // the limit leaves room for increments
 		d.Fail(errBadRecord)
 	}
 	return r
@@ -157,7 +157,7 @@ func appendRecords(b []byte, list []record) []byte {
 	return b
 }
 
-// readRecords reads a list, for which it allocates only as much as is valid.
+// readRecords reads a list of records. It allocates memory only for valid records.
 func readRecords(d *mpack.Decoder) (list []record) {
 	for n := d.Array(); n > 0 && d.Err() == nil; n-- {
 		list = append(list, readRecord(d))

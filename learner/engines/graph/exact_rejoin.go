@@ -7,8 +7,8 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 )
 
-// Rejoin implements engine.Rejoiner. It restores two copies of all records: this server collects
-// those that it owns from all others. When all owners have done that, it drops the rest.
+// Rejoin implements engine.Rejoiner. It restores two copies of all records: this server collects those that
+// it owns from all others. When all owners have done that, it drops the records that it does not own.
 func (m *member) Rejoin(c *engine.Call) error {
 	others, err := engine.NewOthers[[]record](c.Context, m.env.Peers)
 	if err != nil {
@@ -45,7 +45,7 @@ func (m *member) collect(c *engine.Call, o *engine.Other[[]record]) error {
 var errOwnerAway = errors.New("an owner of this server's nodes has not taken part")
 
 // releaseStrays drops the records that belong on other servers. It sends them there first, because
-// they may have arrived after these have collected.
+// they may have arrived after their owners have collected.
 func (m *member) releaseStrays(c *engine.Call, others *engine.Others[[]record]) error {
 	for p := (page{more: true}); p.more; {
 		p = m.ownPage(c, p.end)

@@ -65,7 +65,7 @@ func (s *single) clear() { s.graph = newNetwork(false) }
 // Pack implements engine.Engine.
 func (s *single) Pack(b []byte) []byte { return appendModel(b, s.next, s.graph.records()) }
 
-// Unpack implements engine.Engine. No id is used again, neither of this model nor of the one before.
+// Unpack implements engine.Engine. Ids of the loaded and of the previous model are never reused.
 func (s *single) Unpack(r *mpack.Reader, _ engine.Source) (commit func(), err error) {
 	next, list, err := readModel(r)
 	if err != nil {

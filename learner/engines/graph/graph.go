@@ -25,7 +25,7 @@ import (
 // Graph is the engine of the graph service in edition 1.
 type Graph struct {
 	damping   float64
-	landmarks int          // of a forest, at most
+	landmarks int          // the maximum number of landmarks in a forest
 	peers     engine.Peers // nil if standalone
 	combine   bool         // as in engine.Env
 	now       func() time.Time
@@ -34,7 +34,7 @@ type Graph struct {
 
 	store
 	index
-	nextID  uint64 // of nodes and edges, unless in a cluster
+	nextID  uint64 // the next id of a node or an edge; unused in a cluster
 	removed removals
 	stamps  *stamps.Corrector // nil if standalone
 
@@ -42,7 +42,7 @@ type Graph struct {
 	// view are used only by MIX and with the model locked for writing.
 	sent, later journal
 	view        *view
-	returned    time.Time // when Return was first called
+	returned    time.Time // when Rejoin was first called
 }
 
 // New builds a graph from its configuration. Errors are those of package

@@ -136,7 +136,7 @@ func readPathRequest(r *mpack.Reader) (pathRequest, error) {
 	if n > 3 {
 		q.query = mpack.Read(d, readQuery)
 	} else {
-		q.query = []byte("\x92\x90\x90") // which matches everything
+		q.query = []byte("\x92\x90\x90") // the query that matches everything
 	}
 	for range n - 4 {
 		d.Skip()
@@ -203,12 +203,12 @@ func (g *Graph) handleRemoveGlobalNode(c *engine.Call) error {
 		g.removed.add(q.id, at)
 		switch n := g.nodes.get(q.id); {
 		case n == nil:
-		case n.used(): // unless the call has failed here, the edges are outdated
+		case n.used(): // the edges are outdated, unless remove_node has failed here
 			if decided(c, func() bool { return n.refused }) {
 				n.changed, n.refused = max(n.changed, at+1), false
 			}
 		case decided(c, func() bool { return !g.peers.Owns(q.key, replicas) }):
-			// It is only here because one of its servers was away. The others get calls to remove it.
+			// The node is only here because one of its owners was down. Its owners receive their own calls to remove it.
 			g.nodeRemoved(q.id, at)
 		}
 	}
@@ -230,8 +230,8 @@ func decided(c *engine.Call, holds func() bool) bool {
 	return err == nil && n == 1
 }
 
-// handleClear deletes everything but the next id. In a cluster without a manifest, it first notes that
-// for servers that are away.
+// handleClear deletes everything but the next id. In a cluster without a manifest, it first records
+// the clear for servers that are down.
 func (g *Graph) handleClear(c *engine.Call) error {
 	if g.peers != nil && !c.Replaying() && !g.hasEpochs() {
 		c.Lock()

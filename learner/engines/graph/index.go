@@ -8,7 +8,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// index contains the results of index runs, by query. Nodes share it through
+// index contains the results of index runs, by query. Servers share it through
 // MIX.
 //
 //	[{query: {node: [score, out-degree]}}, {query: [[landmark, {node: [distance, next]} from it, the same to it]…]}]
@@ -126,8 +126,8 @@ func readHop(d *mpack.Decoder) hop {
 	return h
 }
 
-// lastByID sorts a list and keeps only the last of equal entries. Lists from
-// nodes of this implementation are already sorted.
+// lastByID sorts a list and keeps only the last of equal entries. Lists from servers of this
+// implementation are already sorted.
 func lastByID[T any](list []T, compare func(a, b T) int) []T {
 	ascending := true
 	for i := 1; i < len(list) && ascending; i++ {
@@ -146,7 +146,7 @@ func lastByID[T any](list []T, compare func(a, b T) int) []T {
 	return last
 }
 
-// merge merges two sorted lists. If both contain an entry, it uses that of b.
+// merge merges two sorted lists. If both contain an entry, it uses b's.
 func merge[T any](a, b []T, compare func(a, b T) int) []T {
 	merged := make([]T, 0, len(a)+len(b))
 	for len(a) > 0 && len(b) > 0 {

@@ -1,9 +1,9 @@
 package graph
 
-// journal records changes by clients to queries and landmarks between a diff
-// and its put, which replaces all of them.
+// journal records changes by clients to queries and landmarks between a diff and its put, which
+// replaces all queries and landmarks.
 type journal struct {
-	replaced  bool            // all of them, by clear or load
+	replaced  bool            // whether clear or load has replaced all queries and landmarks
 	rankings  map[string]bool // by query: true if added, false if removed
 	forests   map[string]bool
 	landmarks map[string][]uint64
@@ -57,8 +57,7 @@ func (j journal) then(next journal) journal {
 	return j
 }
 
-// apply repeats the changes on another index. limit is the maximum number of
-// landmarks of a forest.
+// apply replays the changes on another index. limit is the maximum number of landmarks of a forest.
 func (j *journal) apply(x *index, limit int) {
 	for key, there := range j.rankings {
 		if there {

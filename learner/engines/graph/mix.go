@@ -14,8 +14,8 @@ import (
 //	 {query: [[landmark, {node: [distance, previous]}, {node: [distance, next]}]…]}]
 func (g *Graph) Mixables() []engine.Mixable { return g.mixables }
 
-// shared is the mixable for scores and trees. Each server always sends those of
-// all its own nodes.
+// shared is the mixable for scores and trees. Each server always sends the scores and trees of all
+// its own nodes.
 type shared struct {
 	engine.Whole[index]
 	graph *Graph
@@ -56,8 +56,7 @@ func (g *Graph) requeue() {
 	g.sent = journal{}
 }
 
-// put replaces the index with a mixed one and repeats the changes by clients
-// since the diff.
+// put replaces the index with a mixed one and replays the changes by clients since the diff.
 func (g *Graph) put(x index) {
 	g.sent = journal{}
 	if g.later.replaced {

@@ -76,7 +76,7 @@ func (g *Graph) Unpack(r *mpack.Reader, from engine.Source) (commit func(), err 
 	}
 	largest := s.largest()
 	return func() {
-		// Never reuse an id, neither of this model nor of the one before.
+		// Never reuse an id of the loaded or of the previous model.
 		g.nextID = max(g.store.largest(), largest) + 1
 		s.changes, s.next = g.changes+1, max(g.next, largest+1)
 		if g.peers != nil {
@@ -92,7 +92,7 @@ func (g *Graph) Unpack(r *mpack.Reader, from engine.Source) (commit func(), err 
 // not exist or do not begin or end at the node.
 func (s *store) read(d *mpack.Decoder) {
 	type lists struct {
-		slot    uint32 // of the node
+		slot    uint32 // the node's slot
 		in, out []uint64
 	}
 	var nodes []lists
@@ -151,8 +151,8 @@ func (s *store) read(d *mpack.Decoder) {
 	}
 }
 
-// hasEpochs reports whether servers set aside what they have from before a clear or load. A removal
-// of everything would then only hit the nodes of servers that have entered the epoch earlier.
+// hasEpochs reports whether servers set aside their data from before a clear or load. A removal of
+// everything would then only hit the nodes of servers that have entered the epoch earlier.
 func (g *Graph) hasEpochs() bool { return engine.Recorded(g.peers) }
 
 // renew sets the time of all nodes and edges of a loaded model, which replaces
@@ -171,8 +171,8 @@ func (s *store) renew(g *Graph) {
 	}
 }
 
-// State implements engine.Stateful: the newest ids may have been removed. Servers in a
-// cluster also pass when nodes and edges were changed and removed.
+// State implements engine.Stateful. It keeps the next id, because the newest ids may have been
+// removed, and in a cluster the times at which nodes and edges were changed and removed.
 func (g *Graph) State(s *engine.State) {
 	s.Uint64(&g.nextID)
 	if g.peers == nil && !s.Reading() || s.Reading() && !s.More() {
@@ -184,8 +184,7 @@ func (g *Graph) State(s *engine.State) {
 	passChanged(s, &g.edges, func(e *edge) *uint64 { return &e.changed })
 }
 
-// passChanged passes the times of the last changes of rows in the order of their
-// ids.
+// passChanged saves or restores the time of each row's last change, in the order of their ids.
 func passChanged[T any](s *engine.State, t *table[uint64, T], changed func(row *T) *uint64) {
 	for _, id := range slices.Sorted(maps.Keys(t.slots)) {
 		s.Uint64(changed(t.get(id)))

@@ -5,12 +5,12 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// This file has the methods that a returning server calls on the others.
+// This file has the methods that a rejoining server calls on the others.
 
 const (
-	listedNodes    = 1 << 14 // in an answer of list_nodes_here, at most
-	listedRemovals = 1 << 15 // in an answer of list_removed_here, at most
-	copiedBytes    = 1 << 20 // of copies of nodes in a message, about
+	listedNodes    = 1 << 14 // the most nodes in an answer of list_nodes_here
+	listedRemovals = 1 << 15 // the most removals in an answer of list_removed_here
+	copiedBytes    = 1 << 20 // the approximate size of the node copies in one message
 )
 
 // parcel contains the arguments of put_nodes_here.
@@ -19,8 +19,8 @@ type parcel struct {
 	// removed contains what clear or load has removed, as in removals, and pairs of
 	// the id of a node or edge and when it was removed. It may be empty.
 	removed []uint64
-	// stored contains pairs of the id and the digest of nodes that the right servers
-	// have, so that the receiver can delete them unless they have changed.
+	// stored contains pairs of the id and the digest of nodes that their owners have, so that the
+	// receiver can delete them unless they have changed.
 	stored []uint64
 }
 
@@ -107,9 +107,8 @@ func (g *Graph) getNodes(c *engine.Call) error {
 	return nil
 }
 
-// copyFirst returns the first argument of put_nodes_here with copies of the first n of
-// some nodes, as many as fit into a message. That of a node that does not exist is
-// empty.
+// copyFirst encodes the first argument of put_nodes_here: copies of the first n of ids, as many as
+// fit into a message. The copy of a node that does not exist is empty.
 func (s *store) copyFirst(ids []uint64) (list []byte, n int) {
 	var copied, all []byte
 	for n < len(ids) && len(all) < copiedBytes {

@@ -142,7 +142,7 @@ type relaxation struct {
 	next     []uint64 // by rank
 	now      []uint64 // set of ranks still to visit in this pass
 	later    []uint64 // set of ranks to visit in the next pass
-	first    int      // lower bound of the first one in later
+	first    int      // a lower bound on the first rank in later
 }
 
 // unreached is the distance of nodes without a path.

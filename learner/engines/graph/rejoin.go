@@ -9,32 +9,32 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// A server that returns to its cluster with the nodes and edges that it had
-// compares them with those of the other servers:
+// A server that rejoins its cluster with the nodes and edges that it had
+// runs anti-entropy against the other servers:
 //
 //  1. All servers exchange what was removed.
 //  2. Nodes that belong here and differ on another server are merged. Of
 //     different properties, the latest are kept.
-//  3. The others get what they lack, because they may have been away, too.
-//  4. If it does so again some seconds later, servers delete nodes that they have only
-//     stored in place of others. Before, processes may still send them calls for these.
-//     With a recorded ring, they do so when all owners have collected.
+//  3. The other servers get what they lack, because they may have been down, too.
+//  4. In a second pass some seconds later, stand-ins delete the nodes that they do not own.
+//     Until then, processes may still send them calls for those nodes.
+//     With a recorded ring, stand-ins delete them when all owners have collected.
 //
-// Each step can be repeated, and calls can change nodes meanwhile.
+// Each step can be retried, and calls can change nodes meanwhile.
 
-// comparison is what a server does when it returns.
+// comparison is the state of the anti-entropy pass that a server runs when it rejoins.
 type comparison struct {
 	*Graph
 	call   *engine.Call
 	others *engine.Others[received]
 }
 
-// other is another server that takes part.
+// other is another server that takes part in the comparison.
 type other = engine.Other[received]
 
 type received struct {
 	removals remembered
-	digests  map[uint64]uint64 // of its nodes
+	digests  map[uint64]uint64 // the digests of the server's nodes, by id
 }
 
 // Rejoin implements engine.Rejoiner.
@@ -67,12 +67,12 @@ func (g *Graph) Rejoin(c *engine.Call) error {
 	return others.Err()
 }
 
-// ringDelay is how long it takes until all processes know that a server is back, at most.
+// ringDelay is the longest time until all processes know that a server has rejoined.
 const ringDelay = 5 * time.Second
 
-// begin reports whether this server has been back for long enough. If it has just
-// returned, it forgets changes of queries that MIX has shared before it was away, and
-// that were repeated when it restored its model.
+// begin reports whether this server rejoined at least ringDelay ago. On the first call, it forgets
+// the query changes that MIX had shared before the server went down, and that were replayed when it
+// restored its model.
 func (x *comparison) begin() (known bool) {
 	x.call.Lock()
 	defer x.call.Unlock()
@@ -116,7 +116,7 @@ func (x *comparison) copyNodes(o *other) error {
 // atOnce is the number of nodes that are copied with one call.
 const atOnce = 1000
 
-// copySome merges the first of some nodes, and returns how many.
+// copySome merges the nodes for a prefix of ids, and returns the length of that prefix.
 func (x *comparison) copySome(o *other, ids []uint64) (int, error) {
 	answer, err := o.Call(x.call.Context, "get_nodes_here", appendNumbers(nil, ids...))
 	if err != nil {
@@ -187,7 +187,7 @@ func (x *comparison) strays() (pairs []uint64) {
 	return pairs
 }
 
-// releaseHere deletes the strays that all their servers have received, unless they have changed since.
+// releaseHere deletes the strays that all their owners have received, unless they have changed since.
 func (x *comparison) releaseHere(strays []uint64) {
 	var stored []uint64
 	for pair := range slices.Chunk(strays, 2) {
@@ -232,7 +232,7 @@ func (x *comparison) put(nodes, removed, stored []byte) error {
 	return nil
 }
 
-// list calls a method that returns some numbers, followed by pairs.
+// list calls a method whose result is the given count of leading numbers, followed by pairs.
 func (x *comparison) list(o *other, method string, from uint64, numbers int) ([]uint64, error) {
 	answer, err := o.Call(x.call.Context, method, mpack.AppendUint(nil, from))
 	if err != nil {

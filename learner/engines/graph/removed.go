@@ -2,17 +2,16 @@ package graph
 
 import "github.com/jubatus/jubatus-go/learner/engine"
 
-// removals are the nodes and edges that were removed from the cluster lately.
-// A server that returns after a failure reads here what it must remove,
-// too. Nodes and edges have different ids.
+// removals are the nodes and edges that were removed from the cluster lately. A server that rejoins
+// after a failure learns from them what it must remove. Nodes and edges have different ids.
 //
-// Times are in nanoseconds since 1970. A node or an edge that was changed after
-// its removal exists again: for example, another server could not remove it.
+// Times are in nanoseconds since 1970. A node or an edge that was changed after its removal exists
+// again: for example, another server could not remove it.
 type removals struct {
 	times map[uint64]uint64 // by id
 	ids   []uint64          // in the order of their removal
 
-	// clear and load have removed everything with smaller ids at a time.
+	// At the time allAt, a clear or load removed everything with an id below all.
 	all, allAt uint64
 }
 
@@ -37,7 +36,7 @@ func (r *removals) add(id, at uint64) {
 	}
 }
 
-// addAll notes that everything with smaller ids was removed.
+// addAll records that everything with an id less than below was removed at a time.
 func (r *removals) addAll(below, at uint64) {
 	if below > 0 {
 		r.all, r.allAt = max(r.all, below), max(r.allAt, at)

@@ -10,7 +10,7 @@ import (
 // remembered is what another server remembers of removals.
 type remembered struct {
 	all, allAt uint64            // as in removals
-	smallest   uint64            // id of a node there
+	smallest   uint64            // the smallest id of a node on that server
 	times      map[uint64]uint64 // by id
 }
 
@@ -92,13 +92,13 @@ func newer(times, known map[uint64]uint64) (pairs []uint64) {
 	return pairs
 }
 
-// sameClear is the maximum time between the executions of the same clear or load
-// on different servers.
+// sameClear is the maximum time between the executions of the same clear or load on different
+// servers.
 const sameClear = uint64(time.Minute)
 
-// missedClear returns what a clear or load of all other servers has removed, as in
-// removals, if this server has not executed it. If one of the others has older
-// nodes, it was not meant for all.
+// missedClear returns what a clear or load of all other servers has removed, as in removals, if
+// this server has not executed it. If one of the others has older nodes, the clear was not meant
+// for the whole cluster.
 func (x *comparison) missedClear() (below, at uint64) {
 	for _, o := range x.others.List {
 		at = max(at, o.Data.removals.allAt)
@@ -106,7 +106,7 @@ func (x *comparison) missedClear() (below, at uint64) {
 	if at <= x.removed.allAt+sameClear {
 		return 0, 0
 	}
-	oldest := uint64(math.MaxUint64) // on servers that have not executed it either
+	oldest := uint64(math.MaxUint64) // the smallest node id on servers that have not executed the clear either
 	for _, o := range x.others.List {
 		if r := &o.Data.removals; r.allAt+sameClear >= at {
 			below = max(below, r.all)

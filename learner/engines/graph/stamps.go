@@ -37,7 +37,7 @@ func (g *Graph) allTimes(yield func(uint64) bool) {
 }
 
 func (g *Graph) changeTimes(correct func(uint64) uint64) {
-	// What was changed after its removal must stay so.
+	// A node or an edge that was changed after its removal must keep a later time than the removal.
 	corrected := func(id, changed uint64) uint64 {
 		if removed := g.removed.last(id); removed > 0 && changed > removed {
 			return max(correct(changed), correct(g.removed.times[id])+1, correct(g.removed.allAt)+1)
@@ -59,7 +59,7 @@ func (g *Graph) changeTimes(correct func(uint64) uint64) {
 	g.removed.allAt = correct(g.removed.allAt)
 }
 
-// noteRaised tells the corrector if the change that the call c has just made to a node or an edge has a time from the future.
+// noteRaised notifies the corrector if the change that the call c has just made to a node or an edge has a time from the future.
 func (g *Graph) noteRaised(c *engine.Call, id uint64) {
 	stamp := g.removed.times[id]
 	if n := g.nodes.get(id); n != nil {
@@ -118,7 +118,7 @@ func (l *ledger) allTimes(yield func(uint64) bool) {
 
 func (l *ledger) changeTimes(correct func(uint64) uint64) {
 	for _, e := range l.entries {
-		linkedLast := e.linked > e.changed // which decides whether a removed node exists again
+		linkedLast := e.linked > e.changed // this order decides whether a removed node exists again
 		e.changed, e.linked = correct(e.changed), correct(e.linked)
 		if linkedLast {
 			e.linked = max(e.linked, e.changed+1)

@@ -11,9 +11,9 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/outcome"
 )
 
-// copyToStandIn gives a node with its edges to a server on a third machine, after the second of its owners has failed.
-// The fault may be on this machine, whose servers then withdraw with the only copy. So it is an error if there are
-// such servers, and none can be reached either. Without a third machine, another server on the failed owner's may take it.
+// copyToStandIn gives a node with its edges to a server on a third machine, after the second of its owners has failed. The fault
+// may be on this machine, whose servers then withdraw with the only copy. So it is an error if a third machine has servers, but
+// none is reachable. Without a third machine, another server on the failed owner's machine may take the copy.
 func (g *Graph) copyToStandIn(c *engine.Call, key []byte, id uint64, owners []engine.Peer, failed engine.Peer, cause error) error {
 	holds := slices.ContainsFunc(owners, func(o engine.Peer) bool { return o.Self })
 	if !holds || !engine.Recorded(g.peers) {
@@ -51,14 +51,14 @@ func (g *Graph) copyToStandIn(c *engine.Call, key []byte, id uint64, owners []en
 		failure = fmt.Errorf("%w: %s: %v", errUnconfirmed, standIn.Addr, err)
 	}
 
-	// That whole machine may be down, so one attempt is enough, and its failure is no error.
+	// The failed owner's whole machine may be down, so one attempt is enough, and its failure is not an error.
 	if len(elsewhere) == 0 && len(besideFailed) > 0 {
 		_ = put(besideFailed[0])
 	}
 	return failure
 }
 
-// standIns returns the servers on machines without an owner, and those that share the machine of another owner than this server.
+// standIns returns the servers on machines without an owner, and those that share the machine of an owner other than this server.
 func (g *Graph) standIns(all, owners []engine.Peer) (elsewhere, besideFailed []engine.Peer) {
 	for _, server := range all {
 		machine := g.peers.Machine(server)

@@ -59,7 +59,7 @@ func (n *node) used() bool { return len(n.in)+len(n.out) > 0 }
 // on this server when it was created. The others may be on other servers or not
 // exist.
 type edge struct {
-	id, changed    uint64 // as in node
+	id, changed    uint64 // changed is as in node
 	properties     properties
 	source, target uint64
 	out, in        bool // whether it is listed at its source, at its target
@@ -93,7 +93,7 @@ func (s *store) removeNode(id uint64) error {
 	return nil
 }
 
-// ids returns the ids of all nodes here, and of others that edges here begin with.
+// ids returns the ids of all nodes here, and of remote nodes that are sources of local edges.
 func (s *store) ids() []uint64 {
 	ids := slices.Collect(maps.Keys(s.nodes.slots))
 	for id := range s.unlisted {
@@ -253,8 +253,7 @@ func without(list []uint32, slot uint32) []uint32 {
 	return list
 }
 
-// smallest returns the smallest id of a node, or the largest number if there is
-// none.
+// smallest returns the smallest id of a node, or math.MaxUint64 if there is none.
 func (s *store) smallest() uint64 {
 	id := uint64(math.MaxUint64)
 	for n := range s.nodes.slots {

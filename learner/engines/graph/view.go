@@ -6,11 +6,11 @@ import "slices"
 // position in ascending order of ids. Ends of edges that are not on this server
 // have ranks after all local nodes.
 type view struct {
-	changes uint64 // Store.changes when the view was made
+	changes uint64 // store.changes when the view was made
 
-	ids               []uint64 // of the local nodes, ascending
-	compatibilityMode []uint64 // of the other ends, ascending
-	slots             []uint32 // of the local nodes
+	ids               []uint64 // the ids of the local nodes, ascending
+	compatibilityMode []uint64 // the ids of edge ends that are not local, ascending
+	slots             []uint32 // the slots of the local nodes
 	out, in           arcs
 }
 

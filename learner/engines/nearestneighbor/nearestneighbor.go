@@ -36,7 +36,7 @@ type store interface {
 	similar.Rows
 	// NearestTo is like Nearest for the stored data of a row.
 	NearestTo(row, limit int, dst []topk.Match) []topk.Match
-	// Superseded is as in package rowtable.
+	// Superseded is like the method of that name in package rowtable.
 	Superseded(c *engine.Call, id []byte) bool
 }
 
@@ -77,7 +77,7 @@ func newModel(e edition.Edition, method string, parameter *config.Value, env eng
 	}
 	r := config.Read(parameter, ".parameter")
 	if e >= edition.Second {
-		r.OptBool("strict") // stored configurations have it
+		r.OptBool("strict") // ignored; stored configurations contain it
 	}
 	return m, r.Err()
 }
@@ -163,7 +163,7 @@ func (n NearestNeighbor) remove(out []byte, c *call) ([]byte, error) {
 	return mpack.AppendBool(out, n.Model.Remove(c.id)), nil
 }
 
-// score converts the scores of matches on a scale.
+// score converts the score of a match from its scale.
 type score = func(s topk.Scale, score float64) float64
 
 // nearest returns a function that appends [[id, score]…] of the rows nearest to the
@@ -183,7 +183,7 @@ func (n NearestNeighbor) nearest(score score) func(out []byte, c *call) ([]byte,
 	}
 }
 
-// nearestTo is like nearest for a row. If it does not exist, the result is empty.
+// nearestTo is like nearest for a row. If the row does not exist, the result is empty.
 func (n NearestNeighbor) nearestTo(score score) func(out []byte, c *call) ([]byte, error) {
 	return func(out []byte, c *call) ([]byte, error) {
 		row, ok := n.Model.Find(c.id)

@@ -12,10 +12,10 @@ import (
 type learning struct {
 	active bool
 	amends bool       // whether the timeline needs only the event's ratings
-	row    *fv.Vector // what the index has set
+	row    *fv.Vector // the row that the index has stored
 }
 
-// Merges tells the similar.Index whether to set only the ratings of an event, or the user's whole row.
+// Merges reports to the similar.Index whether to set only the ratings of an event, or the user's whole row.
 func (u *users) Merges() bool { return u.learning.amends }
 
 // learn is update_row for the method "items".
@@ -52,8 +52,8 @@ func (m *model) learn(c *call) error {
 	return nil
 }
 
-// isFresh returns the value for Event.Fresh. A replay may run on a peer's model, in which later events are normal, so the
-// journal has the result. It is the last value from outside, and is left out if it is false.
+// isFresh returns the value for Event.Fresh. A replay may run on a peer's model, in which later events are
+// normal, so the result is journaled, as the call's last recorded value and only if it is true.
 func (u *users) isFresh(c *engine.Call, e timeline.Event) bool {
 	if u.env.Peers == nil || !c.Replaying() && !u.timeline.ArrivedInFuture(e) {
 		return false

@@ -22,7 +22,7 @@ func readFilter(allows bool) func(r *mpack.Reader, c *call) error {
 	}
 }
 
-// features yields those of the listed items. Each is valid until the next one.
+// features yields the feature names of the listed items. Each is valid until the next one.
 func (f filter) features(yield func(name []byte) bool) {
 	d := mpack.Decode(&f.names)
 	var name []byte

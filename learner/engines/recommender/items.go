@@ -28,7 +28,7 @@ type items struct{}
 
 const (
 	itemSuffix = points.ItemSuffix
-	maxItems   = 1 << 17 // in a datum
+	maxItems   = 1 << 17 // the most items in a datum
 )
 
 func itemName(feature string) string { return strings.TrimSuffix(feature, itemSuffix) }
@@ -51,7 +51,7 @@ func (items) Convert(d *datum.Datum, v *fv.Vector) error {
 	if len(d.Binaries) > 0 {
 		return fmt.Errorf("the value of %.100q is binary, but items are named by strings or numbers", d.Binaries[0].Key)
 	}
-	const fewItems, shortName = 4, 64 // these fit on the stack
+	const fewItems, shortName = 4, 64 // inputs within these limits fit on the stack
 	all := slices.Grow(make([]rating, 0, fewItems), n)
 	lists := listsOf(d)
 	for _, x := range d.Nums {
@@ -82,7 +82,7 @@ func (items) Convert(d *datum.Datum, v *fv.Vector) error {
 	return v.Call.Steps(n)
 }
 
-// compareRatings orders ratings by item, with the one that counts first: the highest that was given.
+// compareRatings orders ratings by item. Of an item's ratings, the one that counts, the highest explicit one, comes first.
 func compareRatings(a, b rating) int {
 	switch c := bytes.Compare(a.item, b.item); {
 	case c != 0:

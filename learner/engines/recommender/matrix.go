@@ -9,7 +9,7 @@ import (
 
 // matrix has the ratings of all users. The exported methods are as in points.Column.
 type matrix interface {
-	// appendRow appends those of a user. Behind an interface, an iterator would allocate for each row.
+	// appendRow appends a user's ratings. Behind an interface, an iterator would allocate for each row.
 	appendRow(dst []value, row int) []value
 	Overlapping(dst []topk.Match, v *fv.Vector) []topk.Match
 

@@ -8,11 +8,11 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engines/recommender/timeline"
 )
 
-// unlimited is the budget of a model that drops no users of its own accord.
+// unlimited is the budget of a model that never evicts users.
 const unlimited = math.MaxInt
 
-// Bound makes the model stay within some bytes, and returns a function that reports why it cannot. The result is nil if
-// the configuration does not allow dropping users. Bound must be called before the engine is used.
+// Bound limits the model to bytes, and returns a function that reports why it cannot stay within the limit. The result
+// is nil if the configuration does not allow dropping users. Bound must be called before the engine is used.
 func (r Recommender) Bound(bytes uint64) (overflow func() error) {
 	if !r.hasItems() || !r.Model.users.DropsUsers {
 		return nil
@@ -33,7 +33,7 @@ func (u *users) budget(c *engine.Call) int {
 		return unlimited
 	}
 	limit, err := c.Number(func() (uint64, error) { return u.limit, nil })
-	if err != nil || limit == 0 { // the error is that of a journal from before release 1.6.0
+	if err != nil || limit == 0 { // a journal from before release 1.6.0 causes the error
 		return unlimited
 	}
 

@@ -9,8 +9,8 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// The diff of an index is a raw with a list of rows. The method "items" adds a trailer for each server within that raw:
-// [summary, {id: history}]. A server whose model has no timeline sends none.
+// The diff of an index is a MessagePack raw (byte string) with a list of rows. The method "items" adds a trailer for
+// each server within that raw: [summary, {id: history}]. A server whose model has no timeline sends none.
 
 // message is a decoded diff.
 type message struct {
@@ -68,7 +68,7 @@ func (m *message) readTrailer(d *mpack.Decoder) {
 	}
 }
 
-// sortedSet returns the ids in some lists, each once.
+// sortedSet returns the sorted union of the lists.
 func sortedSet(lists ...[]string) []string {
 	ids := slices.Concat(lists...)
 	slices.Sort(ids)
@@ -114,7 +114,7 @@ func (u *users) Put(r *mpack.Reader) (ok bool, err error) {
 
 	u.received = map[string][]timeline.Rating{}
 	defer func() { u.received = nil }()
-	ok, err = u.Index.Put(r) // which may have stored some rows even if it fails
+	ok, err = u.Index.Put(r) // may store some rows even if it fails
 
 	u.timeline.Merge(m.summaries)
 	for _, id := range m.removed {
@@ -128,7 +128,7 @@ func (u *users) Put(r *mpack.Reader) (ok bool, err error) {
 	return ok, err
 }
 
-// ratingsAfterMix returns those that the present MIX has brought for a user, or else a copy of those in the timeline.
+// ratingsAfterMix returns a user's ratings from the current MIX, or else a copy of the ratings in the timeline.
 func (u *users) ratingsAfterMix(id string) []timeline.Rating {
 	ratings, replaced := u.received[id]
 	if replaced {
@@ -141,7 +141,7 @@ func (u *users) ratingsAfterMix(id string) []timeline.Rating {
 	return ratings
 }
 
-// adopt passes what a MIX has brought about a user to the timeline.
+// adopt passes a user's data from a MIX result to the timeline.
 func (u *users) adopt(id string, histories []timeline.History) {
 	if len(histories) > 0 {
 		delete(u.ahead, id)

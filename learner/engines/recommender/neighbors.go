@@ -11,7 +11,7 @@ import (
 type neighbors struct {
 	matches []topk.Match
 	first   [levels + 1]int32 // by rounded cosine: the index of a match + 1, or 0
-	next    []int32           // by match: the same for the next one of its group
+	next    []int32           // by match: the index + 1 of the next match in its group, or 0
 }
 
 const levels = 1000
@@ -29,8 +29,8 @@ func (n *neighbors) find(rows matrix, user *fv.Vector, self int) {
 	}
 }
 
-// visit calls a function with the neighbors, the most similar first, until there are enough at the end
-// of a group. It returns their number.
+// visit calls a function with the neighbors, the most similar first, until enough returns true at
+// the end of a group. It returns their number.
 func (n *neighbors) visit(enough func(visited int) bool, f func(topk.Match)) (visited int) {
 	for level := levels; level >= 0 && !enough(visited); level-- {
 		for i := n.first[level]; i > 0; i = n.next[i-1] {

@@ -116,7 +116,7 @@ func (r Recommender) appendRecommendations(out []byte, c *call, self int) []byte
 	return out
 }
 
-// leastEvents is the number of updates before which their order counts for nothing. So few show no trend.
+// leastEvents is the number of updates below which their order is ignored, because so few show no trend.
 const leastEvents = 100
 
 // recommendations returns the best items for the vector of a call. self is the user's row, or -1.
@@ -141,7 +141,7 @@ type featureRemover interface {
 	RemoveFeature(column points.Store, name string) (found bool, err error)
 }
 
-// readItem reads the name of an item as the id of a call. Other methods fail before the journal gets it.
+// readItem reads the name of an item as the id of a call. With methods other than "items", it fails before the call is journaled.
 func (r Recommender) readItem(args *mpack.Reader, c *call) error {
 	if !r.hasItems() {
 		return errNoItems

@@ -1,5 +1,5 @@
-// Package recommender stores rows of data by id and finds similar rows. From these, it recommends
-// items and fills in missing values.
+// Package recommender stores rows of data by id and finds similar rows. From similar rows, it
+// recommends items and fills in missing values.
 package recommender
 
 import (
@@ -23,7 +23,7 @@ import (
 type Recommender struct {
 	*vectors.Engine[*model]
 	*similar.OwnedRows
-	converter converter // the engine's, or items
+	converter converter // the engine's converter, or items
 }
 
 // model consists of the rows and the number of changes by clients since the
@@ -211,7 +211,7 @@ func (r Recommender) completeRow(out []byte, c *call) ([]byte, error) {
 }
 
 func (r Recommender) similar(out []byte, c *call) ([]byte, error) {
-	// An empty query is no mistake here: it stands for a new user, and finds typical rows.
+	// An empty query is not an error here: it stands for a new user, and finds typical rows.
 	if c.vector.Unknown() && c.vector.Len() > 0 && r.Model.Rows.Len() > 0 {
 		return nil, similar.ErrNoSharedColumn
 	}

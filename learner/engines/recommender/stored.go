@@ -66,7 +66,7 @@ func (u *users) rows(yield func(string, timeline.Row) bool) {
 // timedOriginals stores the timeline as a third element of the original data, which earlier releases skip.
 type timedOriginals struct {
 	users *users
-	read  *timeline.Stored // by Unpack; nil if the model has none
+	read  *timeline.Stored // set by Unpack; nil if the model has no timeline
 }
 
 // Pack implements engine.Part.
@@ -77,7 +77,7 @@ func (p *timedOriginals) Pack(b []byte) []byte {
 		return b
 	}
 
-	b[header]++ // the only byte of a short array's header has its length
+	b[header]++ // a short array's one-byte header contains its length
 	return p.users.timeline.Pack(b)
 }
 

@@ -10,8 +10,8 @@ import (
 	"github.com/jubatus/jubatus-go/learner/search/index/points"
 )
 
-// substitute is the points.Store of a model with a timeline. That has all ratings, so the index keeps only the ids and
-// versions of rows.
+// substitute is the points.Store of a model with a timeline. The timeline has all ratings, so the
+// index keeps only the ids and versions of rows.
 type substitute struct{ users *users }
 
 func (s substitute) Len() int                            { return s.users.Len() }
@@ -25,7 +25,7 @@ func (s substitute) Values(row int) iter.Seq2[uint32, float64] {
 	return t.Values(t.User(s.users.ID(row)))
 }
 
-// Set passes a row to the timeline. An event and a MIX do that themselves, together with its times.
+// Set passes a row to the timeline. Events and MIX pass their rows directly, together with the times.
 func (s substitute) Set(row int, v *fv.Vector) {
 	switch u := s.users; {
 	case u.learning.active:
@@ -37,7 +37,7 @@ func (s substitute) Set(row int, v *fv.Vector) {
 	}
 }
 
-// Remove does nothing, because the row has already lost its id, by which users removes it from the timeline.
+// Remove does nothing: the row has already lost its id, and users.Remove removes it from the timeline by that id.
 func (s substitute) Remove(int) {}
 
 func (s substitute) NearestTo(row, limit int, dst []topk.Match) []topk.Match {

@@ -9,17 +9,17 @@ import (
 	"github.com/jubatus/jubatus-go/learner/kernels/topk"
 )
 
-// taste derives a user's further items from the most similar users (user-based collaborative
-// filtering). It reads only the matrix, which all servers of a cluster have. Its memory is reusable.
+// taste derives a user's further items from the most similar users (user-based collaborative filtering). It reads only
+// the matrix, which all servers of a cluster have. Its memory is reusable.
 //
-// It fills in ratings. It also ranks items if there is no timeline, or until that has seen some events.
+// It fills in ratings. It also ranks items if there is no timeline, or until the timeline has seen some events.
 type taste struct {
 	rows      matrix
 	neighbors neighbors
-	row       []value  // of a neighbor
+	row       []value  // buffer for a neighbor's row
 	votes     []vote   // by item
 	voted     []uint32 // the items whose votes are not zero
-	evidence  int      // the votes for items that the user lacks, except for the first of each
+	evidence  int      // the number of votes for items that the user lacks, not counting each item's first vote
 }
 
 // vote is what the neighbors say about an item.
@@ -76,7 +76,7 @@ func (t *taste) cast(item uint32, weight, x float64) {
 	v.weight += weight
 }
 
-// enough reports whether the votes of some neighbors suffice.
+// enough reports whether the votes of that many neighbors suffice.
 func (t *taste) enough(neighbors int) bool {
 	return neighbors >= minNeighbors && t.evidence >= minEvidence
 }

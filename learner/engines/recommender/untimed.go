@@ -6,8 +6,9 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engines/recommender/timeline"
 )
 
-// A model of the method "items" from before release 1.6.0 has no timeline. One would increase its size and change the scale of
-// its scores, so the model stays without, even after clear. It ranks by taste, has no evaluation, and drops no users.
+// A model of the method "items" from before release 1.6.0 has no timeline. A timeline would increase its size and change the
+// scale of its scores, so the model stays without one, even after clear. It ranks by taste, has no evaluation, and drops no
+// users.
 
 // timed reports whether the model has a timeline.
 func (u *users) timed() bool { return u.timeline != nil }
@@ -15,7 +16,7 @@ func (u *users) timed() bool { return u.timeline != nil }
 // needsTimeline reports whether the configuration gives every model a timeline.
 func (u *users) needsTimeline() bool { return u.Timeline || u.Repeats }
 
-// loadTimeline sets that of the present rows. stored is nil if their model has none.
+// loadTimeline builds the timeline of the current rows. stored is nil if the loaded model has no timeline.
 func (u *users) loadTimeline(stored *timeline.Stored, fromPeer bool) {
 	if stored == nil && !u.needsTimeline() {
 		u.dropTimeline()
@@ -25,7 +26,7 @@ func (u *users) loadTimeline(stored *timeline.Stored, fromPeer bool) {
 }
 
 func (u *users) dropTimeline() {
-	// Release 1.6.0 converted such a model unasked, so its users may expect that.
+	// Release 1.6.0 added a timeline to older models automatically, so its users may expect one.
 	if u.timed() && u.env.Log != nil {
 		u.env.Log.Warn(`this model is from before release 1.6.0, so its scores are no probabilities, and it drops no users. ` +
 			`The parameter "timeline": true converts it`)

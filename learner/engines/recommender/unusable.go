@@ -8,5 +8,5 @@ import (
 // describes them.
 func (r Recommender) DropUnusable() []string {
 	dropped := similar.DropUnusableValues(r.Model.Index, r.Model.Remove, r.Model.Update)
-	return append(dropped, similar.DropUnusableRows(r.Model.Rows, r.Model.Remove)...) // those of other servers
+	return append(dropped, similar.DropUnusableRows(r.Model.Rows, r.Model.Remove)...) // the rows of other servers
 }

@@ -23,15 +23,15 @@ type users struct {
 	quality   *evaluation.Rankings
 	evaluates bool // whether quality is reported; the timeline learns from its rehearsals in any case
 
-	// ahead has the users of whom this server knows more events than a MIX has brought. The next diff has their histories
-	// even without their rows, which the other owner's may have replaced.
+	// ahead has the users for whom this server knows more events than the MIX result had. The next diff
+	// includes their histories even without their rows, which the other owner's rows may have replaced.
 	ahead map[string]bool
 
 	learning learning
 	received map[string][]timeline.Rating // during a MIX, the rows that the index has accepted; otherwise nil
 
-	limit   uint64 // the bytes at which users are dropped, or 0
-	dropped uint64 // since the start or the last clear
+	limit   uint64 // the model size in bytes at which users are evicted, or 0
+	dropped uint64 // users evicted since the start or the last clear
 }
 
 // originals is the part of a similar.Index that has the original features.
@@ -44,7 +44,7 @@ type originals interface {
 	Zeros(id []byte) int
 }
 
-// newUsers puts users in the place of the rows of an index.
+// newUsers returns users that replace the rows of an index.
 func newUsers(x *similar.Index, options itemsconfig.Options, evaluates bool, env engine.Env) *users {
 	u := &users{
 		Index: x.Rows.(*exact.Index), Options: options, env: env,
@@ -83,7 +83,7 @@ func (u *users) Clear() {
 	u.dropped = 0
 }
 
-// itemsOf returns the items that the index has for a user, who must be there.
+// itemsOf returns the items that the index has for a user, who must exist.
 func (u *users) itemsOf(id []byte) timeline.Row {
 	row, _ := u.Find(id)
 	column := u.Points().Store()

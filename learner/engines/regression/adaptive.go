@@ -59,7 +59,7 @@ func (a *adaptiveMethod) estimate(v *fv.Vector, s *scratch) float64 {
 	return a.value(a.score(v, s, false))
 }
 
-// value converts a standardized estimate.
+// value converts a standardized estimate to the unit of the targets.
 func (a *adaptiveMethod) value(score float64) float64 {
 	t := a.scale()
 	return min(max(score*t.Unit+t.Center, t.Low), t.High)
@@ -70,7 +70,7 @@ func (a *adaptiveMethod) handles(v *fv.Vector) bool {
 	return a.network != nil && neural.Handles(v.Inputs, 1)
 }
 
-// score returns the standardized estimate for a vector. Unless it learns, the network is only asked if it matters.
+// score returns the standardized estimate for a vector. Unless learns is set, the network is evaluated only if it matters.
 func (a *adaptiveMethod) score(v *fv.Vector, s *scratch, learns bool) float64 {
 	a.table.Score(v, &s.adaptive)
 	s.blend.Values, s.blend.Share = append(s.blend.Values[:0], s.adaptive.Of(a.table.Find(label))), 0

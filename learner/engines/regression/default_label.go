@@ -22,7 +22,7 @@ func readDefaultLabel(cfg *config.Value, store *waiting.Store) (*config.Value, e
 	return cfg.Without(waiting.DefaultMember), nil
 }
 
-// judgeLabel is waiting.Default.Judge. A model without examples has estimated 0.
+// judgeLabel implements waiting.Default.Judge. A model without examples has estimated 0.
 func judgeLabel(out, encoded, answer []byte) ([]byte, error) {
 	r := mpack.NewReader(encoded)
 	target, err := readTarget(&r)

@@ -9,8 +9,8 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// linearModel is a method that has a weight for every feature. In models and diffs,
-// these are the weights of a label.
+// linearModel is a method that has a weight for every feature. In models and diffs, the weights are
+// stored like those of one label.
 type linearModel struct {
 	rule     *rule
 	settings settings
@@ -24,7 +24,7 @@ var label = []byte("+")
 func newLinear(r *rule, s settings, env engine.Env) *linearModel {
 	o := linear.Options{Shared: env.Cluster, CompatibilityMode: env.CompatibilityMode, Variance: r.variances}
 	if r.rated {
-		// The perceptron does not limit its steps. After a larger one, the answers
+		// The perceptron does not limit its steps. After a step larger than MaxStep, the answers
 		// would be lost in rounding.
 		o.MaxStep = 1e12
 	}

@@ -18,13 +18,13 @@ import (
 
 // scratch is memory that training and estimating reuse.
 type scratch struct {
-	scores   linear.Scores   // of linear methods
-	adaptive adaptive.Scores // of the method adaptive, like the next
+	scores   linear.Scores   // for linear methods
+	adaptive adaptive.Scores // for the method adaptive
 	blend    neural.Answer
-	search   instances.Search // the rest is of neighbors
+	search   instances.Search // this and the following buffers are for the nearest-neighbor methods
 	near     []near
 
-	evaluated bool // the prediction for what is trained is evaluated already
+	evaluated bool // whether the prediction for the current example has been evaluated already
 }
 
 // copied returns a copy of a vector, which can be sorted.

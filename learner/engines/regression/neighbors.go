@@ -18,7 +18,7 @@ import (
 type neighbors struct {
 	engine.Parts // the model: [vectors, targets], preceded by the unlearner if there is one
 	vectors      *instances.Instances
-	targets      *rowtable.Table // of the same ids
+	targets      *rowtable.Table // the targets, under the same ids as the vectors
 	limit        int
 	byInverse    bool // weighted by the inverse of the distance
 
@@ -74,7 +74,7 @@ func (n *neighbors) train(target float64, d *datum.Datum, v *fv.Vector, s *scrat
 // near is a neighbor's target and distance.
 type near struct {
 	target, distance float64
-	row              int // of the vector
+	row              int // the row of the neighbor's vector
 }
 
 func (n *neighbors) estimate(v *fv.Vector, s *scratch) float64 {
@@ -129,7 +129,7 @@ func (n *neighbors) explain(v *fv.Vector, s *scratch) (_, neighbors []evaluation
 
 // equal returns the number of neighbors that are equal to the vector.
 func equal(list []near) (n int) {
-	const rounding = 0x1p-52 // in the distance between equal vectors
+	const rounding = 0x1p-52 // the rounding error in the distance between equal vectors
 	for n < len(list) && list[n].distance <= rounding {
 		n++
 	}

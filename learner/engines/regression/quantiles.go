@@ -10,7 +10,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked"
 )
 
-// This file derives quantiles from the estimates that the evaluation gets.
+// This file derives quantiles from the estimates that are evaluated.
 
 // remember keeps the error of an estimate.
 func (e *stackedEngine) remember(target float64, x evaluation.Estimate) {

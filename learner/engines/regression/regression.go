@@ -33,8 +33,8 @@ type Regression struct {
 type method interface {
 	vectors.Model
 
-	// train learns that the value of a datum and its vector is target. Before, it
-	// evaluates the current prediction. Keys of the vector may repeat.
+	// train learns that the value of a datum and its vector is target. It first evaluates the
+	// current prediction. Keys of the vector may repeat.
 	train(target float64, d *datum.Datum, v *fv.Vector, s *scratch) error
 	// trained reports whether the model has learned any example.
 	trained() bool
@@ -146,8 +146,8 @@ func (e Regression) keepMistake(target, estimate float64, d *datum.Datum, v *fv.
 	e.quality.Explain(d, target, estimate, evaluation.AppendFeatures(nil, append(features, neighbors...)))
 }
 
-// predict appends a evaluation.Prediction. Its estimate is NaN if the model is untrained, or knows no key
-// of the vector's datum.
+// predict appends an evaluation.Prediction. Its estimate is NaN if the model is untrained, or knows
+// no key of the vector's datum.
 func (e Regression) predict(out []byte, v *fv.Vector, s *scratch) []byte {
 	estimate := math.NaN()
 	if e.Model.trained() && !v.Unknown() {

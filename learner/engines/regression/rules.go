@@ -31,7 +31,7 @@ var rules = map[string]*rule{
 	"NHERD":      &nherd,
 }
 
-// aliases are other names of these.
+// aliases are alternative names of the rules.
 var aliases = map[string]string{
 	"passive_aggressive":   "PA",
 	"passive_aggressive_1": "PA1",
@@ -42,7 +42,7 @@ var aliases = map[string]string{
 
 // settings are the parameters of linear methods. Each rule uses some of them.
 type settings struct {
-	rate        float64 // of learning
+	rate        float64 // the learning rate
 	c           float64 // the regularization weight
 	sensitivity float64 // the largest error of an estimate that changes nothing
 	confident   linear.Confidence
@@ -54,7 +54,7 @@ type example struct {
 	off       float64 // the target minus the estimate
 	direction float64 // 1 if the estimate is too low, otherwise -1
 	distance  float64 // the absolute value of off
-	targets   *spread // so far, including this one
+	targets   *spread // the spread of all targets so far, including this example's
 
 	table  *linear.Linear
 	scores *linear.Scores
@@ -116,8 +116,8 @@ func passiveAggressive(s *settings, x example, limit func(tau float64) float64) 
 	return change{tau: float64(x.direction * tau)}, !math.IsInf(tau, 0)
 }
 
-// tiny is the squared length of a vector that is too short to learn from: the
-// answers for others would be lost in rounding.
+// tiny is the squared length of a vector that is too short to learn from: the answers for other
+// vectors would be lost in rounding.
 const tiny = 1e-24
 
 // The confidence-weighted methods have a variance for each weight and change a

@@ -17,11 +17,11 @@ type spread struct {
 	// numbers that are nearly equal.
 	mean, differences float64
 
-	recent [recentTargets]float64 // in a ring
-	sorted [recentTargets]float64 // the same in ascending order
+	recent [recentTargets]float64 // the latest targets, as a ring buffer
+	sorted [recentTargets]float64 // the latest targets in ascending order
 }
 
-// recentTargets is the number of targets that show what is ordinary.
+// recentTargets is the number of latest targets from which the ordinary range is estimated.
 const recentTargets = 32
 
 // add adds a number.
@@ -46,7 +46,7 @@ func (s *spread) add(x float64) {
 
 var errTarget = errors.New("a target is not a number")
 
-// State passes all numbers to st.
+// State saves or restores all fields.
 func (s *spread) State(st *engine.State) {
 	for _, x := range []*float64{&s.n, &s.sum, &s.squares, &s.mean, &s.differences} {
 		st.Float64(x)
@@ -73,7 +73,7 @@ func (s *spread) State(st *engine.State) {
 func (s *spread) deviation() float64 {
 	mean := s.sum / s.n
 	variance := s.squares/s.n - float64(mean*mean)
-	if !(variance > 1e-6*mean*mean) { // it consists of rounding errors
+	if !(variance > 1e-6*mean*mean) { // the variance is only rounding error
 		variance = s.differences / s.n
 	}
 	all := math.Sqrt(variance)
@@ -86,8 +86,7 @@ func (s *spread) deviation() float64 {
 	if all <= 10*math.Abs(median) {
 		return all
 	}
-	// That of the middle half of a normal distribution is 0.377 times that of
-	// the whole.
+	// The deviation of the middle half of a normal distribution is 0.377 times that of the whole.
 	ordinary := deviationOf(middle) / 0.377
 	if typical := ordinary + math.Abs(median); typical > 0 && all > 10*typical {
 		return ordinary

@@ -104,7 +104,7 @@ func (e *stackedEngine) NewBatch() engine.Batch {
 	})
 }
 
-// answerAndLearn learns an example, and returns the estimate from before that.
+// answerAndLearn learns an example, and returns the estimate made before learning it.
 func (e *stackedEngine) answerAndLearn(target float64, row *rows.Row, s *stacked.Scratch) (engine.Target, error) {
 	if err := e.model.Begin(row, s, true); err != nil {
 		return engine.Target{}, err
@@ -146,7 +146,7 @@ func (e *stackedEngine) estimate(out []byte, row *rows.Row, s *stacked.Scratch) 
 	return mpack.AppendFloat64(out, s.Scores[0]), nil
 }
 
-// predict appends a evaluation.Prediction. Its estimate is NaN if the model is untrained, or knows no key of the row.
+// predict appends an evaluation.Prediction. Its estimate is NaN if the model is untrained, or knows no key of the row.
 func (e *stackedEngine) predict(out []byte, row *rows.Row, s *stacked.Scratch) ([]byte, error) {
 	memo, err := e.model.Predict(row, s)
 	if err != nil {
@@ -216,7 +216,7 @@ func (e *stackedEngine) NewEpoch() { e.quality.Restart() }
 // Quality implements engine.Evaluated.
 func (e *stackedEngine) Quality() []engine.Metric { return e.quality.Quality() }
 
-// Bound makes the model stay within some bytes, and returns the function that reports why it cannot.
+// Bound limits the model to bytes. The returned function reports why the model cannot stay within the limit.
 func (e *stackedEngine) Bound(bytes uint64) (overflow func() error) {
 	e.handlers.Limit = bytes
 	e.model.SetLimit(bytes)
@@ -241,7 +241,7 @@ func (e *stackedEngine) Examples() uint64 { return e.model.Examples() }
 // Mixables implements engine.Engine.
 func (e *stackedEngine) Mixables() []engine.Mixable { return e.mixables }
 
-// LinearWeights is that of the model, for jubadump.
+// LinearWeights yields the model's linear weights, for jubadump.
 func (e *stackedEngine) LinearWeights(yield func(feature, label string, weight float64)) {
 	e.model.LinearWeights(yield)
 }

@@ -15,7 +15,7 @@ type targets interface {
 	mixable() engine.Mixable
 	Clear()
 
-	// Part encodes them as several objects in a row. objects returns how many.
+	// Part encodes the targets as consecutive objects. objects returns how many.
 	engine.Part
 	objects() int
 }

@@ -18,12 +18,12 @@ func (e Regression) Score(x trial.Example, answer []byte) trial.Score {
 	return score(x, answer, e.Model.trained(), 1)
 }
 
-// Measure is like that of Regression.
+// Measure is like Regression.Measure.
 func (*stackedEngine) Measure() (query string, m trial.Measure) {
 	return "estimate", trial.AbsoluteError
 }
 
-// Score is like that of Regression.
+// Score is like Regression.Score.
 func (e *stackedEngine) Score(x trial.Example, answer []byte) trial.Score {
 	return score(x, answer, e.model.Examples() > 0, e.handlers.Weight(x.Datum))
 }

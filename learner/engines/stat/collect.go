@@ -10,8 +10,8 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// This file lets an owner collect its keys from the other servers, if the ring gives each key two owners. No server
-// sends anything unasked, because all owners collect whenever one of them may have missed an update.
+// This file lets an owner collect its keys from the other servers, if the ring gives each key two owners.
+// Collection is pull-only, because all owners collect whenever one of them may have missed an update.
 
 // The methods that only servers call. putKeys is only used in journals.
 const (
@@ -25,7 +25,7 @@ const (
 
 	// listedKeys is about the largest number of digests in a message.
 	listedKeys = 1 << 16
-	// messageSize is the size in bytes from which on a message gets no further copies.
+	// messageSize is the size in bytes at which no more copies are added to a message.
 	messageSize = 1 << 20
 	// valuesAtOnce is about the largest number of values that are fetched from a server before they are stored.
 	valuesAtOnce = 1 << 18
@@ -35,7 +35,7 @@ const (
 
 var errReplaced = errors.New("the model was replaced meanwhile")
 
-// digests has those of some of a server's copies, by key.
+// digests maps keys to the digests of a server's copies.
 type digests map[string]uint64
 
 type other = engine.Other[digests]
@@ -69,14 +69,14 @@ func (s *perKey) Collect(c *engine.Call) error {
 	unmarked := !s.hasCopies && !s.Empty()
 	c.Unlock()
 
-	// Even if this server collects nothing, its files must say that others have the same values.
+	// Even if this server collects nothing, its files must record that other servers have the same values.
 	if unmarked {
 		c.Lock()
 		s.record(c, copyList{})
 		c.Unlock()
 	}
 
-	x.listOthers(0, 0) // only their sizes
+	x.listOthers(0, 0) // fetch only the number of keys on each server
 	parts := uint32(1 + x.mostKeys/listedKeys)
 	keysAtOnce := int(min(max(valuesAtOnce/s.size, 1), maxKeysAtOnce))
 	for part := uint32(0); part < parts && len(others.List) > 0; part++ {
@@ -96,7 +96,7 @@ func (s *perKey) record(c *engine.Call, replaced copyList) {
 	c.Instead(putKeys, replaced.encode())
 }
 
-// epoch returns that of the model, which is locked.
+// epoch returns the model's epoch. The model is locked.
 func (s *perKey) epoch() uint64 {
 	if s.env.Epoch == nil {
 		return 0
@@ -143,7 +143,7 @@ func (x *collection) dueKeys(own digests) []string {
 
 func (x *collection) owns(key string) bool { return x.env.Owns([]byte(key), copies) }
 
-// reconcile fetches all copies of some keys, and changes this server's accordingly.
+// reconcile fetches all copies of the keys, and updates this server's copies accordingly.
 func (x *collection) reconcile(keys []string) error {
 	fetched := map[string]map[engine.Peer]keyCopy{}
 	owners := map[string][]engine.Peer{}
@@ -179,7 +179,7 @@ func (x *collection) resolve(own keyCopy, owners []engine.Peer, fetched map[engi
 	merged := keyCopy{key: own.key}
 	isOwner := slices.ContainsFunc(owners, func(p engine.Peer) bool { return p.Self })
 	if !isOwner {
-		// This server may have stood in for an owner since they have collected.
+		// This server may have stood in for an owner since the owners last collected.
 		needed := slices.ContainsFunc(owners, func(p engine.Peer) bool { return !fetched[p].merge(own, x.size).equal(fetched[p]) })
 		if needed || !x.releasing {
 			return own
@@ -203,7 +203,7 @@ func (x *collection) resolve(own keyCopy, owners []engine.Peer, fetched map[engi
 	return merged
 }
 
-// fetch adds the copies that another server has of some keys to fetched.
+// fetch adds the copies that another server has of the keys to fetched.
 func (x *collection) fetch(o *other, keys []string, fetched map[string]map[engine.Peer]keyCopy) error {
 	keys = slices.DeleteFunc(slices.Clone(keys), func(key string) bool {
 		_, listed := o.Data[key]
@@ -235,7 +235,7 @@ func (x *collection) fetch(o *other, keys []string, fetched map[string]map[engin
 	return nil
 }
 
-// digests returns those of the keys in one of several parts. Calls can change keys meanwhile.
+// digests returns the digests of the keys in one of several parts. Calls can change keys meanwhile.
 func (s *perKey) digests(c *engine.Call, part, parts uint32) digests {
 	result := digests{}
 	if part >= parts {

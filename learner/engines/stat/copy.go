@@ -32,10 +32,10 @@ func (c keyCopy) equal(other keyCopy) bool {
 	return c.removed == other.removed && slices.Equal(c.unstamped, other.unstamped) && slices.Equal(c.stamped, other.stamped)
 }
 
-// merge returns the window of some size that has each push of two copies once, except for those before a removal.
+// merge returns the union of two copies, limited to size values and without the pushes before a removal.
 //
-// Unstamped values cannot be told apart. But no more are added while a key has two owners, so those of two copies differ
-// only in how many have left the window. It is therefore enough to take them from one copy, which is c if it has any.
+// Unstamped values cannot be told apart. But no more are added while a key has two owners, so those of two copies differ only in
+// how many have left the window. It is therefore enough to take them from one copy, which is c if it has any.
 func (c keyCopy) merge(other keyCopy, size int64) keyCopy {
 	merged := keyCopy{key: c.key, unstamped: c.unstamped, removed: later(c.removed, other.removed)}
 	if len(merged.unstamped) == 0 {
@@ -45,7 +45,7 @@ func (c keyCopy) merge(other keyCopy, size int64) keyCopy {
 		merged.unstamped = nil
 	}
 
-	// Of the two stamps that a push can have, the later one follows all that either server knew.
+	// A push can have two stamps. The later one follows all updates that either server knew.
 	all := slices.Concat(c.stamped, other.stamped)
 	slices.SortFunc(all, func(a, b stampedValue) int { return cmp.Or(cmp.Compare(a.id, b.id), b.compare(a.stamp)) })
 	all = slices.CompactFunc(all, func(a, b stampedValue) bool { return a.id == b.id })

@@ -74,7 +74,7 @@ func (s *Stat) Unpack(r *mpack.Reader, from engine.Source) (commit func(), err e
 	}, nil
 }
 
-// combine returns a window with all values of two, even if they exceed its size.
+// combine returns a window with all values of a and b, even if they exceed its size.
 func combine(a, b *window) *window {
 	all := newWindow(b.size)
 	for i, j := a.first, b.first; i < a.next || j < b.next; {

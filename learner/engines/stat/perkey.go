@@ -28,12 +28,12 @@ type perKey struct {
 	// hasCopies is set once another server may have some of the same values, because keys have two owners.
 	hasCopies bool
 
-	// The other fields are not part of the model.
+	// The remaining fields are not part of the model.
 
 	// refused counts the calls of push beyond maxKeys since the start.
 	refused uint64
 
-	// shareName is that of the last engine.Share by which a diff was made, and shareNumber counts the changes of it.
+	// shareName is the name of the engine.Share used for the last diff, and shareNumber counts how often it has changed.
 	shareName   string
 	shareNumber uint64
 }
@@ -103,7 +103,7 @@ func (s *perKey) push(c *engine.Call) error {
 	}
 	c.Out = mpack.AppendBool(c.Out, true)
 
-	// A proxy repeats a call after a lost connection, and the server may have collected the value before the call came.
+	// A proxy retries a call after a lost connection, and the server may have collected the value before the call came.
 	if tagged && w.has(tag) {
 		return nil
 	}
@@ -133,12 +133,12 @@ func (s *perKey) tagOf(c *engine.Call, method string, declared []byte) (tag upda
 		return tag, tagged
 	}
 
-	// A client has called this server directly. The owners can only collect its update if that has a tag, too.
+	// A client has called this server directly. The owners can only collect its update if the update has a tag.
 	tag = updateid.New(s.env.Now())
 	tag.Owners = copies
 	var args [][]byte
 	for r := mpack.NewReader(declared); r.Len() > len(surplus); {
-		arg, _ := r.Object() // it has been read before
+		arg, _ := r.Object() // the argument has already been read successfully
 		args = append(args, arg)
 	}
 	c.Instead(method, append(args, tag.Append(nil))...)
@@ -150,7 +150,7 @@ func (s *perKey) hasRoom(tag updateid.Tag) bool {
 	return tag.Admitted || int64(len(s.windows)/int(max(tag.Owners, 1))) < s.maxKeys
 }
 
-// window returns that of a key, and adds it if necessary.
+// window returns the window of a key, and adds it if necessary.
 func (s *perKey) window(key []byte) *series {
 	w := s.windows[string(key)]
 	if w == nil {
@@ -201,7 +201,7 @@ func (s *perKey) entropy([]byte) (float64, error) {
 	return max(all.entropy(), 0), nil
 }
 
-// spread returns that of all keys on this server.
+// spread returns the spread of all keys on this server.
 func (s *perKey) spread() spread { return s.spreadOf(func(string, *series) bool { return true }) }
 
 // spreadForDiff returns the spread of the keys that this server contributes to a MIX. Only one of a key's owners does.
@@ -223,7 +223,8 @@ func (s *perKey) spreadForDiff() spread {
 	})
 }
 
-// spreadOf adds up some keys by their numbers of values, so that its rounding does not depend on the order of a map.
+// spreadOf adds up the keys for which counts returns true, grouped by their numbers of values, so that rounding does not depend
+// on map order.
 func (s *perKey) spreadOf(counts func(key string, w *series) bool) (all spread) {
 	keys := map[int]int{}
 	for key, w := range s.windows {

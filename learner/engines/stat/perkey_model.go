@@ -116,7 +116,7 @@ func (s *perKey) errWindowSize(key string, values int) error {
 func (s *perKey) combine(other *perKey) {
 	s.hasCopies = s.hasCopies || other.hasCopies
 
-	// If keys had one owner, no client has seen the values that other servers had of them.
+	// If keys had one owner, no client has seen the values that non-owners had for a key.
 	if s.env.Peers != nil && s.env.Peers.Strays() && !s.hasCopies {
 		return
 	}

@@ -35,7 +35,7 @@ func (s sample) sum() float64 {
 func (s sample) min() float64 { return slices.Min(s) }
 func (s sample) max() float64 { return slices.Max(s) }
 
-// mean returns the mean. That of equal values is exactly their value.
+// mean returns the mean. The mean of equal values is exactly their value.
 func (s sample) mean() float64 { return min(max(s.sum()/float64(len(s)), s.min()), s.max()) }
 
 // deviation returns the population standard deviation. The second term removes the rounding error of the mean.

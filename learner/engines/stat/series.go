@@ -13,7 +13,7 @@ type ring[T any] struct {
 	oldest int
 }
 
-// push adds an item, in place of the oldest one if there are size already.
+// push adds an item, in place of the oldest one if the ring already has size items.
 func (r *ring[T]) push(item T, size int64) {
 	if int64(len(r.items)) < size {
 		r.items = append(r.items, item)
@@ -25,19 +25,19 @@ func (r *ring[T]) push(item T, size int64) {
 
 func (r *ring[T]) len() int { return len(r.items) }
 
-// at returns the item that has i older ones.
+// at returns item i, counted from the oldest.
 func (r *ring[T]) at(i int) T { return r.items[(r.oldest+i)%len(r.items)] }
 
 // list returns a copy of the items, the oldest first.
 func (r *ring[T]) list() []T { return slices.Concat(r.items[r.oldest:], r.items[:r.oldest]) }
 
-// stamp identifies a push or a removal in a cluster with two owners for each key, and orders those of one key. The zero
-// value precedes all others.
+// stamp identifies a push or a removal in a cluster with two owners for each key, and orders the
+// updates of one key. The zero value precedes all others.
 type stamp struct {
-	// time is that of the update's tag, or later if that is needed to follow all that the server knew of the key. So
-	// wrong clocks do not change the order of the updates.
+	// time is the time in the update's tag, raised if necessary to follow all updates of the key
+	// that the server knew. So wrong clocks do not change the order of the updates.
 	time uint64
-	id   uint64 // of the tag
+	id   uint64 // the id in the update's tag
 }
 
 func (s stamp) compare(other stamp) int {
@@ -51,15 +51,15 @@ func later(a, b stamp) stamp {
 	return a
 }
 
-// next returns the stamp of the update with a tag that follows the one with the stamp s.
+// next returns the stamp for the tagged update that follows s.
 func (s stamp) next(tag updateid.Tag) stamp { return stamp{max(tag.Time, s.time+1), tag.ID} }
 
 // series is the window of a key in edition 2.
 type series struct {
 	values ring[float64]
 
-	// stamps has those of the latest values. Earlier values come from a time when the key had one owner, or from a
-	// loaded file.
+	// stamps has the stamps of the latest values. Earlier values come from a time when the key had
+	// one owner, or from a loaded file.
 	stamps ring[stamp]
 
 	// counted caches whether this server counts the key in its diffs, and countedIn is the perKey.shareNumber for which

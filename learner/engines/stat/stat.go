@@ -170,7 +170,7 @@ type spread struct {
 
 func (s spread) entropy() float64 { return math.Log(s.n) - s.e/s.n }
 
-// sharing returns the mixables that add up the own spreads of all servers.
+// sharing returns the mixables that add up the local spreads of all servers.
 func sharing(own func() spread, all *spread) []engine.Mixable {
 	return []engine.Mixable{engine.Whole[spread]{
 		Get:    own,

@@ -36,7 +36,7 @@ type stats struct {
 	name         string
 	n            uint64
 	sum, squares float64
-	oldest, last uint64 // the numbers of its entries
+	oldest, last uint64 // the numbers of the key's oldest and newest entries
 	high, low    peaks
 }
 
@@ -57,8 +57,8 @@ func (w *window) find(key []byte) *stats {
 	return nil
 }
 
-// push adds a value and removes the oldest one if the window is full. A window that has combined those of several
-// servers can exceed its size, and then shrinks by one value with each push.
+// push adds a value and removes the oldest one if the window is full. A window that has combined
+// the windows of several servers can exceed its size, and then shrinks by one value with each push.
 func (w *window) push(key []byte, value float64, when uint64) {
 	w.append(key, value, when)
 	for dropped := 0; dropped < 2 && w.len() > w.size; dropped++ {

@@ -29,11 +29,11 @@ type row struct {
 	reasons []byte // an encoded list, or nil
 }
 
-// New returns an empty list for scores from a threshold.
+// New returns an empty list that records scores of at least threshold.
 func New(threshold float64, now func() time.Time) *List { return &List{threshold: threshold, now: now} }
 
-// Add records a datum that a call has learned, if it is an anomaly. That replaces an earlier one with
-// its id. Replayed calls are ignored, because their time is unknown. appendReasons may be nil.
+// Add records a datum that a call has learned, if it is an anomaly. It replaces an earlier anomaly with the
+// same id. Replayed calls are ignored, because their time is unknown. appendReasons may be nil.
 func (l *List) Add(c *engine.Call, id []byte, score float64, d *datum.Datum, appendReasons func([]byte) []byte) {
 	if !(score >= l.threshold) || c.Replaying() {
 		return

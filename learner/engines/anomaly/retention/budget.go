@@ -5,13 +5,13 @@ import (
 	"time"
 )
 
-// DefaultBytes is the memory of a model that has been given no limit.
+// DefaultBytes is the memory limit of a model for which none is configured.
 const DefaultBytes = 2 << 30
 
 // Share is a table's part of a model's memory.
 type Share struct {
 	*Index
-	Name string // of its rows, for users; empty if its losses are not reported
+	Name string // what users call the table's rows; empty if its losses are not reported
 
 	// The table may have one id for every Ample bytes of the model. Up to its usual size, Tight bytes are enough.
 	// If both are 0, its limit is its usual size.
@@ -35,7 +35,7 @@ func (b Budget) SetTime(now time.Time) {
 	}
 }
 
-// IDsWithin returns the limit of the table in a model with some bytes.
+// IDsWithin returns the most ids that the table may have in a model of the given size.
 func (s Share) IDsWithin(bytes uint64) int {
 	switch {
 	case bytes == Plain:

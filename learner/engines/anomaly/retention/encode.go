@@ -47,7 +47,7 @@ func (x *Index) Pack(b []byte) []byte {
 	return b
 }
 
-// all yields the entries, the last candidates for eviction first.
+// all yields the entries in reverse order of eviction.
 func (c *contents) all(yield func(*entry) bool) {
 	for _, l := range []*list.List{c.established, c.probation} {
 		for element := l.Front(); element != nil; element = element.Next() {

@@ -6,7 +6,7 @@ func (x *Index) isFull() bool { return x.Len() >= x.capacity() }
 
 func (x *Index) isCrowded() bool { return x.Len() >= x.usual || x.isFull() }
 
-// makeRoom evicts what a new id should replace, and reports whether that may be added.
+// makeRoom evicts entries to make room for a new id, and reports whether the id may be added.
 func (x *Index) makeRoom() bool {
 	if !x.isCrowded() {
 		return true
@@ -16,7 +16,7 @@ func (x *Index) makeRoom() bool {
 		return true
 	}
 
-	// With two evictions for one id, a table that has grown returns to its usual size.
+	// Evicting up to two ids for each new one shrinks a table that has grown back to its usual size.
 	replaced := x.evictSilent()
 	for range 2 {
 		if x.isCrowded() && x.evictOnProbation() {
@@ -35,7 +35,7 @@ func (x *Index) leastRecent() *entry {
 	return a
 }
 
-// evictSilent examines one established id, and reports whether it has evicted that.
+// evictSilent examines one established id, evicts it if it has gone silent, and reports whether it did.
 func (x *Index) evictSilent() bool {
 	e := back(x.established)
 	if e == nil {
@@ -56,7 +56,7 @@ func (x *Index) evictSilent() bool {
 	return true
 }
 
-// evictOnProbation evicts the least recently updated id on probation, unless that deserves more time.
+// evictOnProbation evicts the least recently updated id on probation, unless the id deserves more time.
 func (x *Index) evictOnProbation() bool {
 	e := back(x.probation)
 	if e == nil || x.clock-e.last <= x.probes.grace(x.clock) {

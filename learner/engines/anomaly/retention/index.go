@@ -38,7 +38,7 @@ type Index struct {
 	evict func(id string)
 
 	limit int
-	hour  uint64 // since 1970, of the latest update
+	hour  uint64 // hour of the latest update, counted from 1970
 	contents
 
 	losses Losses
@@ -63,7 +63,7 @@ type entry struct {
 	unmixed bool   // whether this server has updated it since the last MIX
 }
 
-// Losses counts the updates of which a table has kept nothing, since it was made or cleared.
+// Losses counts the updates that a table has discarded since it was created or cleared.
 type Losses struct {
 	Refused uint64 // because the table was full
 	Evicted uint64 // an estimate, for ids that recur too rarely and irregularly to be established
@@ -72,7 +72,7 @@ type Losses struct {
 // Total returns the number of all lost updates.
 func (l Losses) Total() uint64 { return l.Refused + l.Evicted }
 
-// New returns an empty index with the limit Plain. It calls evict for each id that it gives up.
+// New returns an empty index with the limit Plain. It calls evict for each id that it evicts.
 func New(usual int, evict func(id string)) *Index {
 	return &Index{usual: usual, evict: evict, contents: newContents()}
 }
@@ -121,10 +121,10 @@ func (x *Index) Touch(id []byte) bool {
 	return admitted
 }
 
-// Merge is like Touch for an id in the result of a MIX, which shows that it has had at least some updates.
+// Merge is like Touch for an id in a MIX result. updates is a lower bound on the number of updates of the id.
 func (x *Index) Merge(id []byte, updates float64) bool {
 	if element := x.entries[string(id)]; element != nil && x.limit != Plain {
-		// The result repeats this server's own updates, which would make regular gaps look irregular.
+		// The result includes this server's own updates, which would make regular gaps look irregular.
 		if e := element.Value.(*entry); e.unmixed {
 			e.unmixed = false
 			return true
@@ -133,7 +133,7 @@ func (x *Index) Merge(id []byte, updates float64) bool {
 	return x.update(id, updates, false)
 }
 
-// Restore adds an id of a stored table with a size, even beyond the limit.
+// Restore adds an id of a saved table that has size rows, even beyond the limit.
 func (x *Index) Restore(id string, updates float64, size int) {
 	if id == "" {
 		x.hasEmpty = true

@@ -1,16 +1,16 @@
 package retention
 
 const (
-	// One id in sampling is followed, in one of probeSlots that its hash selects. That suffices for about two million ids.
+	// The probes track 1/sampling of the ids, each in a slot chosen by its hash. probeSlots suffices for about two million ids.
 	sampling   = 64
 	probeSlots = 1 << 14
 
-	// Of ballot returns, majority must deserve room. About 40 % of random gaps look regular, and 70 % of those between
-	// turns in changing order.
+	// A ballot counts returns of evicted ids, and grants room if majority of them deserve it. About 40 % of
+	// random gaps look regular, and 70 % of the gaps of ids that take turns in changing order.
 	ballot   = 64
 	majority = 42
 
-	// graceTurns is for how many turns a grace period applies. Ids need half as many to be established.
+	// graceTurns is the number of turns that a grace period lasts. Ids need half as many to be established.
 	graceTurns = 2 * establishing
 )
 
@@ -20,18 +20,18 @@ const (
 type probes struct {
 	slots map[uint64]probe
 
-	// These describe the present ballot.
+	// The counts of the current ballot.
 	returns, deserving uint64
-	longest            uint64 // of the gaps of the deserving ids
+	longest            uint64 // the longest gap of a deserving id
 
 	turn  uint64 // the longest gap in the last successful ballot
-	until uint64 // the clock at which its result expires
+	until uint64 // the clock at which that ballot's result expires
 }
 
 type probe struct {
 	hash    uint64
 	last    uint64 // the clock at its latest update
-	gap     uint64 // between its last two turns; 0 in the first
+	gap     uint64 // the time between the id's last two turns; 0 in its first turn
 	updates uint64
 }
 
@@ -43,7 +43,8 @@ func (p *probes) grace(clock uint64) uint64 {
 	return 2 * p.turn
 }
 
-// observe records an update. At the end of a ballot that grants no room, it returns how many updates that stands for.
+// observe records an update. At the end of a ballot that grants no room, it returns an estimate of the updates lost during the
+// ballot.
 func (p *probes) observe(id []byte, clock uint64, present bool) (lost uint64) {
 	hash := hashOf(id)
 	if hash%sampling != 0 {
@@ -77,7 +78,7 @@ func (p *probes) observe(id []byte, clock uint64, present bool) (lost uint64) {
 	return p.count(regular || now.updates >= mature, gap, clock)
 }
 
-// count adds a return to the ballot.
+// count adds the return of an evicted id to the ballot.
 func (p *probes) count(deserving bool, gap, clock uint64) (lost uint64) {
 	p.returns++
 	if deserving {

@@ -29,7 +29,7 @@ func (m *Model) Budget() retention.Budget { return m.budget }
 // Budget returns the limits of the detector's tables, for its engine. The first table has the series.
 func (m *Detector) Budget() retention.Budget { return m.budget }
 
-// updates returns the number of points that the series has had at least.
+// updates returns a lower bound on the number of points in the series.
 func (s stream) updates() float64 {
 	if s.track == nil {
 		return 0

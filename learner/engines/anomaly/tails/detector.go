@@ -17,9 +17,9 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// Detector is what is normal from edition 2 on. Unlike a Model, it reads data by their columns, and
-// the strings of a datum name the series of its numbers. Methods that change it need exclusive
-// access; the others may be called concurrently.
+// Detector is the model of normal data in edition 2 and later. Unlike a Model, it reads data by
+// their columns, and the strings of a datum name the series of its numbers. Methods that change it
+// need exclusive access; the others may be called concurrently.
 type Detector struct {
 	columns *columns.Table
 	series  *table[stream]
@@ -27,12 +27,12 @@ type Detector struct {
 	values  *table[float64] // how many data had a string value
 	sample  sample
 	budget  retention.Budget
-	third   bool // whether it has at least edition 3
+	third   bool // whether the edition is 3 or later
 	supplement
 
-	node    uint64   // makes the random numbers of servers different
+	node    uint64   // per-server seed of the random numbers
 	rescale float64  // the number of rows from which the scales in the sample are outdated
-	saved   *scaling // that of a loaded model, until the sample changes
+	saved   *scaling // the scaling of a loaded model, until the sample changes
 }
 
 // NewDetector returns an empty detector, which includes the columns in its model. The servers of a
@@ -53,7 +53,7 @@ func NewDetector(node string, c *columns.Table) *Detector {
 	m.series.evicted = m.habits.remove
 	m.habits.Accept = func(id []byte, _ habit) bool { return m.series.Find(id) >= 0 }
 
-	// The replay of an earlier release's journal adds patterns that its MIX results lack.
+	// Replaying the journal of an earlier release adds patterns that the journaled MIX results lack.
 	m.keys.AssumeIncluded, m.values.AssumeIncluded = m.third, m.third
 	return m
 }
@@ -61,7 +61,7 @@ func NewDetector(node string, c *columns.Table) *Detector {
 // Check returns the error with which Score and Learn would refuse a datum. It needs no lock.
 func (m *Detector) Check(d *datum.Datum, s *Scratch) error { return readCells(m.columns, d, &s.cells) }
 
-// Score returns the score of a datum. now is its time unless it has its own.
+// Score returns the score of a datum. now is used if the datum has no timestamp.
 func (m *Detector) Score(d *datum.Datum, now time.Time, s *Scratch) (float64, error) {
 	return m.score(d, now, false, s)
 }
@@ -99,8 +99,8 @@ func (m *Detector) Learn(d *datum.Datum, now time.Time, s *Scratch) (float64, er
 	return m.Resume(d, now, 0, s)
 }
 
-// Resume is like Learn for data that are only complete since a time, in Unix seconds. A series whose last point is older continues
-// without a gap or a jump.
+// Resume is like Learn for data that may have gaps before since, in Unix seconds. A series whose
+// last point is older continues without a gap or a jump.
 func (m *Detector) Resume(d *datum.Datum, now time.Time, since float64, s *Scratch) (float64, error) {
 	o, err := m.observe(d, s)
 	if err != nil {
@@ -164,12 +164,12 @@ func (m *Detector) knows(o *observation, s *Scratch) bool {
 		slices.ContainsFunc(o.strings, func(c category) bool { return !c.identifier && inRows(c.key) })
 }
 
-// Route returns the key for the ring by which the servers of a cluster find the one that learns a
-// datum, or nil if it has no points of series and any server can learn it. The key is valid until
-// the scratch is used again.
+// Route returns the ring key that selects the server which learns a datum, or nil if it has no
+// points of series and any server can learn it. The key is valid until the scratch is used again.
 //
-// It depends only on strings that MIX has shown to be frequent, so all servers compute the same key.
-// These strings are part of the name of the series, so all points of a series have the same key.
+// It depends only on strings that MIX has shown to be frequent, so all servers compute the same
+// key. These strings are part of the name of the series, so all points of a series have the same
+// key.
 func (m *Detector) Route(d *datum.Datum, s *Scratch) ([]byte, error) {
 	o, err := m.observe(d, s)
 	if err != nil || !o.inSeries() && (len(o.strings) == 0 || len(o.numbers) == 0) {
@@ -246,7 +246,7 @@ func (m *Detector) parts() engine.Parts {
 
 func (m *Detector) samplePart() samplePart { return samplePart{&m.sample, m.scaleSample} }
 
-// State implements engine.Stateful: what was updated last, and the scales in the sample,
+// State implements engine.Stateful: the eviction order of the tables, and the scales in the sample,
 // which are updated from time to time.
 func (m *Detector) State(s *engine.State) {
 	s.Part(m.series.index)

@@ -10,7 +10,7 @@ import (
 
 var errInvalid = errors.New("a number in a model of tails is not valid")
 
-// check fails unless all numbers are within a limit.
+// check fails d unless all numbers are between low and high.
 func check(d *mpack.Decoder, low, high float64, list ...float64) {
 	for _, x := range list {
 		if !(x >= low && x <= high) {
@@ -100,8 +100,8 @@ func readSeries(d *mpack.Decoder) (s series) {
 	return s
 }
 
-// numbers returns all numbers of the levels but those of the hours, in the order
-// in which they are stored.
+// numbers returns all fields of the levels except the hourly ones, in the order in which they are
+// stored.
 func (l *levels) numbers() [11]*float64 {
 	return [...]*float64{&l.points, &l.repeated, &l.variance, &l.longTerm,
 		&l.last, &l.short, &l.medium, &l.long, &l.center, &l.usual, &l.offset}

@@ -9,7 +9,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// readNumbers reads an array of exactly these numbers, which must be finite.
+// readNumbers reads an array of len(list) finite numbers into list.
 func readNumbers(d *mpack.Decoder, list ...*float64) {
 	d.ArrayOf(len(list))
 	for _, x := range list {

@@ -52,7 +52,7 @@ func (s *Scratch) id(x id) []byte {
 
 // key is what is known about the data with a key.
 type key struct {
-	count   float64         // all such data ever
+	count   float64         // how many data have had the key
 	numbers moments.Moments // of at least the last memory numbers
 	odd     tail
 }
@@ -74,7 +74,7 @@ const mostCounted = 1 << 52
 
 func addCounts(a, b float64) float64 { return min(a+b, mostCounted) }
 
-// known returns how many data with a key there have been.
+// known returns how many data have had the key.
 func known(p *shared.Parts[key]) float64 { return p[0].count + p[1].count + p[2].count }
 
 func odds(p *shared.Parts[key]) [3]*tail { return [3]*tail{&p[0].odd, &p[1].odd, &p[2].odd} }
@@ -90,7 +90,7 @@ func spreadOf(p *shared.Parts[key]) (mean, deviation float64) {
 	return m.Spread()
 }
 
-// rarity returns how odd a string value is that count of n data had.
+// rarity returns the oddness of a string value that occurred in count of n data.
 func rarity(n, count float64) float64 { return (n + 1) / (count + 1) }
 
 func (m *Model) count(s *Scratch, value id) float64 {
@@ -105,13 +105,13 @@ type feature struct {
 	scale float64 // 1 / the standard deviation in all data, where missing features are 0
 }
 
-// numberScale returns the scale of numbers that a share of all data have.
+// numberScale returns the scale of a number that occurs in the given share of all data.
 func numberScale(share, mean, deviation float64) float64 {
 	share = min(share, 1)
 	return inverse(math.Sqrt(share * (deviation*deviation + (1-share)*mean*mean)))
 }
 
-// valueScale returns the scale of a string value that a share of all data have.
+// valueScale returns the scale of a string value that occurs in the given share of all data.
 func valueScale(share float64) float64 {
 	share = min(share, 1)
 	return inverse(math.Sqrt(share * (1 - share)))
@@ -121,7 +121,7 @@ func valueScale(share float64) float64 {
 // difference is large.
 func inverse(deviation float64) float64 { return min(1/deviation, math.MaxFloat64) }
 
-// scale returns the scale of a feature if there are all data.
+// scale returns the scale of a feature. all is the total number of data.
 func (m *Model) scale(x id, all float64, s *Scratch) float64 {
 	if x%kinds == stringValue {
 		return valueScale(m.count(s, x) / all)
@@ -165,7 +165,7 @@ func (m *Model) describe(d *datum.Datum, s *Scratch) (rarest float64) {
 	return rarest
 }
 
-// ordered sorts features by their ids, and removes repeated ones and those beyond maxFeatures.
+// ordered sorts features by their ids, and removes duplicates and those beyond maxFeatures.
 func ordered(list []feature) []feature {
 	slices.SortFunc(list, func(a, b feature) int { return cmp.Compare(a.id, b.id) })
 	list = slices.CompactFunc(list, func(a, b feature) bool { return a.id == b.id })

@@ -21,7 +21,7 @@ const (
 	rarePattern
 	newKey
 
-	// These are about several values.
+	// The following kinds concern several values.
 	brokenRelation
 	rareCombination
 	missingNumber
@@ -56,7 +56,7 @@ type finding struct {
 // maxReasons limits the reasons for one score.
 const maxReasons = 5
 
-// explains reports whether a view with a score gives a reason.
+// explains reports whether a view's score is high enough to be listed as a reason.
 func (o *observation) explains(score float64) bool {
 	requested := o.threshold > 0 && score >= o.threshold
 	return score >= suspicious || requested
@@ -123,7 +123,7 @@ func (f finding) sentence() string {
 		return subject + ", which is unusual with the other values"
 	}
 
-	// The digits must show the difference.
+	// Use enough digits to distinguish the value from the expected number.
 	digits := 4
 	for digits < 15 && math.Abs(f.value-f.expected) < math.Abs(f.value)*math.Pow10(2-digits) && f.value != f.expected {
 		digits++
@@ -131,7 +131,7 @@ func (f finding) sentence() string {
 	return fmt.Sprintf(wordings[f.kind].format, subject, rounded(f.value, digits), rounded(f.expected, digits))
 }
 
-// rounded formats a number with some digits, and with more if that avoids an exponent.
+// rounded formats a number with the given number of digits, and with more if that avoids an exponent.
 func rounded(x float64, digits int) string {
 	if size := math.Abs(x); size >= math.Pow10(digits)-1 && size < 1e15 {
 		return strconv.FormatFloat(x, 'f', 0, 64)

@@ -10,11 +10,11 @@ import (
 
 // habit is what edition 3 knows about a series besides its stream, whose format is that of earlier releases.
 type habit struct {
-	// In a duel, the previous point and a random number under the same key compete for being closer to a point.
-	// lead is how many more of them the previous point has won than lost.
+	// In a duel, the previous point and a random number under the same key compete for being closer
+	// to a point. lead is the previous point's wins minus its losses.
 	duels, lead float64
 
-	hourly   tail // of the distances between the first points of an hour and its mean on earlier days
+	hourly   tail // distances of an hour's first points from that hour's mean on earlier days
 	schedule schedule
 }
 
@@ -48,7 +48,7 @@ func (m *Detector) needsDuels(o *observation, t *track) bool {
 
 // isInformative reports whether a series says more about its next number than all numbers under its key do.
 func (m *Detector) isInformative(n *number, p arrival, s *Scratch) bool {
-	const slight, significant = 0.1, 3 // a share of the duels, and standard deviations
+	const slight, significant = 0.1, 3 // slight is a share of the duels; significant is in standard deviations
 	t, h := trackOf(p.stream), p.habit
 	duels, lead := h[0].duels+h[1].duels+h[2].duels, h[0].lead+h[1].lead+h[2].lead
 	untested := duels < min(few, t.count-warmUp) // as in a model of an earlier release

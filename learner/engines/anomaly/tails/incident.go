@@ -5,9 +5,9 @@ import "math"
 // incident is a run of high scores in one view of rows: a key, a relation, or the distance from the sample. The view does not
 // learn from it, because it would then miss the next one. An incident that lasts is a change, and is learned.
 type incident struct {
-	began  float64 // the number of rows that the view had seen before; 0 if there is no incident
+	began  float64 // the number of rows that the view had seen at the start; 0 if there is no incident
 	calm   float64 // the rows since the last high score
-	alarms float64 // that it has raised
+	alarms float64 // the number of alarms raised
 	peak   float64 // its largest oddness
 }
 
@@ -18,7 +18,7 @@ const (
 	recovery = 20
 	// grave is the score beyond which an incident may raise further alarms.
 	grave = Alarm + 1
-	// insistence is how many times more alarms an incident may raise if its score is higher by 1.
+	// insistence is the factor by which the alarms allowed for an incident grow with each additional point of score.
 	insistence = 2
 )
 
@@ -57,7 +57,7 @@ func (c incident) next(score, oddness, seen, most float64) (incident, float64) {
 // subdue maps the score of an alarm to one just below Alarm, and keeps the order of such scores.
 func subdue(score float64) float64 { return subdued + (Alarm-subdued)*(1-Alarm/score)/2 }
 
-// age returns how long an incident has lasted, where 1 makes it a change. It is infinite if there is none.
+// age returns how long an incident has lasted, scaled so that it counts as a change at 1. It is infinite without an incident.
 func (c incident) age(seen float64) float64 {
 	if c.began == 0 {
 		return math.Inf(1)
@@ -92,7 +92,7 @@ func (m *Detector) assess(view id, score, oddness, seen, most float64, s *Scratc
 	return reported, age
 }
 
-// mostAlarms returns how many an incident may raise. Where a series would raise one, they are few.
+// mostAlarms returns how many alarms an incident may raise. The limit is low if a series would raise an alarm, too.
 func mostAlarms(series bool) float64 {
 	if series {
 		return 3
@@ -103,7 +103,7 @@ func mostAlarms(series bool) float64 {
 // learnIncidents applies the effects of a row.
 func (m *Detector) learnIncidents(o *observation) {
 	for _, p := range o.progress {
-		if len(m.incidents) >= usualKeys { // those of keys that have disappeared never end
+		if len(m.incidents) >= usualKeys { // incidents of keys that have disappeared never end
 			clear(m.incidents)
 		}
 		if p.next.began == 0 {

@@ -65,8 +65,7 @@ func (s *sample) unshared() (rows []*row) {
 	return rows
 }
 
-// share adds rows that all servers have. Rows that are not among them stay for the
-// next MIX.
+// share adds rows that all servers have. Other local rows stay for the next MIX.
 func (p samplePart) share(rows []*row) {
 	for _, r := range rows {
 		p.sample.insert(r)
@@ -120,7 +119,7 @@ func readRows(d *mpack.Decoder) []*row {
 	return rows
 }
 
-// State implements engine.Stateful: what was updated last, and the scales in the sample,
+// State implements engine.Stateful: the eviction order of the tables, and the scales in the sample,
 // which are updated from time to time.
 func (m *Model) State(s *engine.State) {
 	s.Part(m.series.index)
@@ -130,7 +129,7 @@ func (m *Model) State(s *engine.State) {
 	m.sample.state(s)
 }
 
-// state passes the scales of the features.
+// state saves or restores the scales of the features.
 func (s *sample) state(to *engine.State) {
 	for _, r := range s.rows {
 		for i := range r.features {

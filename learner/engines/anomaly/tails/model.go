@@ -20,8 +20,8 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/datum"
 )
 
-// Model is what is normal in edition 1, where only a single number is a point of a series.
-// Methods that change it need exclusive access; the others may be called concurrently.
+// Model is the model of normal data in edition 1, where only a single number is a point of a
+// series. Methods that change it need exclusive access; the others may be called concurrently.
 type Model struct {
 	series *table[series]
 	keys   *table[key]     // of numbers and strings; allData stands for all data that are no series
@@ -29,7 +29,7 @@ type Model struct {
 	sample sample
 	budget retention.Budget
 
-	node    uint64  // makes the random numbers of servers different
+	node    uint64  // per-server seed of the random numbers
 	rescale float64 // the number of data from which the scales in the sample are outdated
 }
 
@@ -57,13 +57,13 @@ type Scratch struct {
 	features []feature
 	name     [8]byte
 
-	// Only a Detector uses these.
+	// Only a Detector uses the following fields.
 	cells       columns.Row
 	observation observation
 	bins        []bin
 	words       []id
 	numeric     numeric
-	values      []float64 // of numeric, for the keys of a fit
+	values      []float64 // the row's numbers for the keys of a fit
 	gaussian    gaussian.Scratch
 }
 

@@ -14,18 +14,18 @@ import (
 // observation is a datum as a Detector sees it. Nothing in it depends on the order of keys.
 type observation struct {
 	numbers  []number
-	elements []number // of vectors
+	elements []number // the elements of vector columns
 	strings  []category
 
-	name       id   // of the series, from the strings that name it
-	named      bool // whether there is such a string
-	categories int  // the number of strings that are no identifiers
+	name       id   // identifies the series; computed from the strings that name it
+	named      bool // whether any string names the series
+	categories int  // the number of strings that are not identifiers
 
-	branches  []branch // of its texts
-	wildcards []id     // the beginnings of their patterns that a variable word follows
+	branches  []branch // new words in the patterns of its texts
+	wildcards []id     // the pattern prefixes that are followed by a variable word
 
 	timed      bool   // whether there is a time
-	timeColumn []byte // the key of the latest one
+	timeColumn []byte // the key of the latest timestamp
 	reading
 
 	threshold float64 // see Scratch.ExplainFrom
@@ -42,7 +42,7 @@ type number struct {
 	key         id
 	column      []byte // the key as text
 	value       float64
-	odd         oddness // among the numbers under its key; set when the datum is scored as a row
+	odd         oddness // oddness among the numbers under its key; set when the datum is scored as a row
 	established bool    // whether it is a point of an established series
 	withheld    bool    // whether its key has an incident, and so does not learn it
 }
@@ -50,10 +50,10 @@ type number struct {
 // category is a string of a datum.
 type category struct {
 	key, value   id
-	column, text []byte  // what these stand for
-	pattern      bool    // whether they stand for the pattern of the text
+	column, text []byte  // the key and the string as text
+	pattern      bool    // whether the ids identify the pattern of the text
 	count, of    float64 // how many earlier strings under the key were equal, and how many there were
-	identifier   bool    // whether it is not compared: most of these were new, as request ids are, or its text or pattern is compared instead
+	identifier   bool    // whether it is excluded from comparison: most strings under the key were new, like request ids, or its text or pattern is compared instead
 }
 
 // recurring is how often a string must have occurred to name a series.
@@ -63,7 +63,7 @@ const recurring = 32
 // frequent among the first strings under its key.
 func (c *category) names() bool { return c.count >= recurring || (c.count+1)*recurring > c.of }
 
-// and returns the id of a list of ids with one more.
+// and returns the id of the list x extended by next.
 func (x id) and(next id) id { return id(mixed(uint64(x) + mixed(uint64(next)))) }
 
 // seriesOf returns the id of the series of a number.
@@ -81,7 +81,7 @@ func (o *observation) isRow() bool {
 	return o.categories > 0 || len(o.numbers) > 1 || len(o.elements) > 0
 }
 
-// completeReading sets what the datum's time has not.
+// completeReading sets the fields of the reading that the datum's timestamp has not set.
 func (m *Detector) completeReading(o *observation, now time.Time) {
 	o.third = m.third
 	o.legacy = m.legacy
@@ -128,7 +128,7 @@ func (m *Detector) observe(d *datum.Datum, s *Scratch) (*observation, error) {
 				m.observePattern(c.Key, c.Text, s)
 			}
 		case c.Kind == cell.Number && (c.Mostly == cell.Category || c.Mostly == cell.Text):
-			// Such as a hexadecimal id that happens to have only digits.
+			// For example, a hexadecimal id that happens to have only digits.
 			m.observeString(c.Key, cell.AppendNumber(nil, c.Number), s)
 		case c.Kind == cell.Number:
 			o.numbers = append(o.numbers, number{key: hash(numberKey, c.Key, nil), column: c.Key, value: c.Number})
@@ -153,7 +153,7 @@ func (o *observation) observeTime(c *columns.Cell) {
 	o.reading = reading{hour: hourOf(clock), time: c.Number, clock: float64(clock.Unix())}
 }
 
-// observeString adds a string to the scratch's observation, unless it repeats the last one.
+// observeString adds a string to the scratch's observation, unless it equals the previous string.
 func (m *Detector) observeString(key, text []byte, s *Scratch) {
 	o := &s.observation
 	c := category{key: hash(stringKey, key, nil), value: hash(stringValue, key, text), column: key, text: text}

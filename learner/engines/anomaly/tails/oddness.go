@@ -47,7 +47,7 @@ func (t *tail) record(odd oddness) {
 // topScore is the highest of several scores. The zero value has the score 0.
 type topScore struct {
 	extreme float64 // the highest score of extreme data
-	rarity  float64 // 1 / the lowest tail probability of the others, which saves logarithms
+	rarity  float64 // 1 / the lowest tail probability of the other data, which saves logarithms
 }
 
 func (v topScore) score() float64 {
@@ -90,14 +90,14 @@ func (v *topScore) weigh(odd oddness, of [3]*tail, s *Scratch) {
 	v.extreme = max(v.extreme, score)
 }
 
-// temper lowers the score of a row's alarm if earlier rows were as odd too often for that. Extrapolation overrates a small group
-// far from all others, such as a rare kind of customer. Extrapolation and count have equal weights, so gross faults stay alarms.
+// temper lowers the score of a row's alarm if too many earlier rows were as odd. Extrapolation overrates a small group far from
+// all others, such as a rare kind of customer. Extrapolation and count have equal weights, so gross faults stay alarms.
 func (m *Detector) temper(score float64, odd oddness, of [3]*tail, s *Scratch) float64 {
 	if !m.supplemented() || score < Alarm {
 		return score
 	}
 
-	const group = 3 // the fewest rows that are no coincidence
+	const group = 3 // the fewest rows that are not a coincidence
 	t := s.sum(of)
 	above := t.above(odd.log)
 	counted := math.Log10(rarity(float64(t.n), above))
@@ -115,7 +115,7 @@ func decades(x, unit float64) float64 {
 	return math.Log10(x+unit) - math.Log10(unit)
 }
 
-// sum returns the data of three tails together. The result is valid until the next call.
+// sum merges three tails. The result is valid until the next call.
 func (s *Scratch) sum(of [3]*tail) tail {
 	if of[0].n+of[1].n == 0 { // as on a standalone server
 		return *of[2]
@@ -141,7 +141,7 @@ func (t *tail) above(x float64) (n float64) {
 	return n
 }
 
-// largest returns the upper end of the last bin, or otherwise if there is none.
+// largest returns the upper end of the last bin, or the argument if there are no bins.
 func (t *tail) largest(otherwise float64) float64 {
 	if len(t.bins) == 0 {
 		return otherwise

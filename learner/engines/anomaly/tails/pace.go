@@ -4,10 +4,10 @@ import "math"
 
 // pace is what a series knows about the times of its points. It finds gaps, from edition 3 on.
 type pace struct {
-	latest    float64 // time, in seconds since 1970
-	late      float64 // how many points in a row were before it
+	latest    float64 // the latest timestamp, in Unix seconds
+	late      float64 // how many consecutive points were older than latest
 	period    float64 // the usual interval between points; 0 before the second one
-	regular   float64 // the recent share of the intervals that were about that long
+	regular   float64 // the share of recent intervals that were close to period
 	intervals tail
 }
 
@@ -16,15 +16,15 @@ const (
 	gap = 5
 	// skipped is the number of periods from which a point is not compared with the last one.
 	skipped = 2.5
-	// Gaps are usual if there were this many of at least half their length, such as nights, or if they
-	// are a hundredth of all intervals.
+	// Gaps are usual, as nights are, if usualGaps intervals were at least half as long, or a
+	// hundredth of all intervals were.
 	usualGaps = 3
 )
 
 // isRegular reports whether most recent points have come at the usual interval.
 func (p *pace) isRegular() bool { return p.regular >= 0.75 }
 
-// score returns that of the interval before a point: from Alarm on for a gap, and otherwise 0.
+// score scores the interval before a point: at least Alarm for a gap, and otherwise 0.
 func (p *pace) score(time float64) float64 {
 	interval := time - p.latest
 	if !p.isRegular() || interval < gap*p.period {

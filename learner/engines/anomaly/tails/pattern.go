@@ -8,21 +8,21 @@ import (
 	"github.com/jubatus/jubatus-go/learner/features/columns"
 )
 
-// The pattern of a text is its words without the variable ones. A word is variable if it looks so, or if many different
-// words have followed the same beginning, as in Drain (He, Zhu, Zheng, Lyu 2017).
+// The pattern of a text is its words without the variable ones. A word is variable if it looks so,
+// or if many different words have followed the same prefix, as in Drain (He, Zhu, Zheng, Lyu 2017).
 
 const (
 	// branches is how many different words make a position variable.
 	branches = 12
-	// maxWildcards limits such positions in a pattern, so that a busy log does not end up with a single pattern.
+	// maxWildcards limits the variable positions in a pattern, so that a busy log does not end up with a single pattern.
 	maxWildcards = 3
 	// maxWords is how many words of a text count.
 	maxWords = 64
-	// usualPrefixes is the usual number of beginnings of patterns that a detector remembers.
+	// usualPrefixes is the usual number of pattern prefixes that a detector remembers.
 	usualPrefixes = 20_000
 )
 
-// branch is a new word after a known beginning of a pattern. It has the beginnings without and with the word.
+// branch is a new word after a known pattern prefix. It holds the prefix without and with the word.
 type branch struct{ parent, child id }
 
 // hasPattern reports whether a string may be a line of a log. Short lines look like categories.
@@ -83,14 +83,14 @@ func looksVariable(word []byte) bool {
 	return bytes.ContainsAny(word, `0123456789/\@`)
 }
 
-// wordsAfter returns how many different words have at least followed the beginning of a pattern. Servers mostly find the same
-// words, so the highest of their counts is used instead of the sum.
+// wordsAfter returns a lower bound on the number of different words that have followed a pattern prefix.
+// Servers mostly find the same words, so the highest of their counts is used instead of the sum.
 func (m *Detector) wordsAfter(prefix id, s *Scratch) float64 {
 	p := m.prefixes.parts(s.id(prefix))
 	return max(p[0], p[1], p[2])
 }
 
-// separatesWords reports whether a character does. JSON and lists of assignments need no blanks.
+// separatesWords reports whether r separates words. JSON and lists of assignments need no blanks.
 func separatesWords(r rune) bool { return unicode.IsSpace(r) || r == '=' || r == ',' || r == '"' }
 
 // observePattern adds the pattern of a text to the scratch's observation, whose last string is that text.

@@ -12,11 +12,11 @@ type reading struct {
 	// handicap is subtracted from their scores, because the highest of several scores is high by chance.
 	handicap float64
 
-	// The rest is zero before edition 3.
+	// The remaining fields are zero before edition 3.
 	third  bool
-	legacy bool    // as in supplement
+	legacy bool    // see supplement.legacy
 	time   float64 // in seconds since 1970; 0 if there is none
-	clock  float64 // the same in the zone of the time's column
+	clock  float64 // time, shifted to the zone of the timestamp's column
 	alone  bool    // whether the preceding points are unknown
 	since  float64 // the time before which points may have been left out
 }
@@ -110,7 +110,7 @@ func (o *observation) accept(n *number, result *step) float64 {
 	return result.score
 }
 
-// learn changes the last parts of the series, and sets the result.
+// learn adds the point to this server's parts of the series, and sets result.
 func (p arrival) learn(result *step, s *Scratch) {
 	own := &p.stream[2]
 	if t := trackOf(p.stream); t == nil {
@@ -164,10 +164,10 @@ func (t *track) gapBefore(p arrival) finding {
 	return finding{kind: longGap, score: t.pace.score(p.time), value: p.time - t.pace.latest, expected: t.pace.period}
 }
 
-// resumes reports whether the points after the last of a track may have been left out.
+// resumes reports whether points may have been left out after the track's last point.
 func (t *track) resumes(p arrival) bool { return p.since != 0 && t.pace.latest < p.since }
 
-// follows reports whether a point is the one after the last of a track, as far as their times show.
+// follows reports whether a point directly follows the track's last point, judging by their timestamps.
 func (t *track) follows(p arrival) bool {
 	if p.legacy && !t.resumes(p) {
 		return true
@@ -246,7 +246,7 @@ func strongest(scores *[views]topScore, handicap float64) (score float64, view i
 	return max(highest.score()-handicap, 0), view
 }
 
-// consultSchedule returns the schedule of a series after a point, and whether that belongs to an expected peak.
+// consultSchedule returns the schedule of a series after a point, and whether the point belongs to an expected peak.
 func (t *track) consultSchedule(p arrival, follows bool) (next schedule, expected bool) {
 	c, jumps := *scheduleOf(p.habit), t.tails(jump, p.stream)
 	if !follows {

@@ -9,13 +9,13 @@ import (
 
 // profile is what a Detector knows about the values under a key.
 type profile struct {
-	count   float64 // all values ever
-	novel   float64 // the strings among them that had not occurred before; for allData, the data without a known key
+	count   float64 // the total number of values
+	novel   float64 // how many of them were new strings; for allData, how many data had no known key
 	numbers summary
 	odd     tail
 
-	// The rest is zero before edition 3.
-	restarts float64 // how often the key has begun again; numbers and odd are those since then
+	// The remaining fields are zero before edition 3.
+	restarts float64 // how often the key has restarted; numbers and odd cover the time since the last restart
 	window   window
 }
 
@@ -74,7 +74,7 @@ func numbersOf(p *shared.Parts[profile]) summary {
 type summary struct {
 	n, mean  float64
 	squares  float64 // the sum of the squared distances from the mean
-	glitches float64 // that were left out
+	glitches float64 // the number of glitches left out
 	// first has all numbers while there are fewer than warmUp. Until then, glitches count.
 	first []float64
 }
@@ -114,7 +114,7 @@ func (s *summary) add(x float64, all summary) (counts bool) {
 	return true
 }
 
-// settle removes the glitches among the first numbers, once there are enough of these.
+// settle removes the glitches among the first numbers, once there are enough numbers.
 func (s *summary) settle() {
 	if len(s.first) < warmUp {
 		return

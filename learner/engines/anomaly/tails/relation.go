@@ -13,25 +13,25 @@ import (
 // relation is what is known about how the numbers of some rows depend on each other. It keeps a sample instead of sums, so that a
 // fit can leave out outliers and estimate missing numbers.
 type relation struct {
-	count float64    // all rows ever
+	count float64    // the total number of rows
 	rows  []*numeric // in the order of their priorities
 	fit   fit
-	odd   tail // of the distances from the fits
+	odd   tail // the distances of rows from the fits
 
 	restarts float64 // how often the tail has been replaced
 }
 
 // numeric is the numbers of a row. It never changes once it is in a relation.
 type numeric struct {
-	priority, at float64 // as in a row of the sample
+	priority, at float64 // see the fields of row
 	keys         []id    // in ascending order; rows share equal lists
 	values       []float64
 }
 
 // fit is the distribution of a relation's rows at some time.
 type fit struct {
-	at    float64 // the number of rows then
-	keys  []id    // of the model's columns, in ascending order
+	at    float64 // the relation's number of rows at the time of the fit
+	keys  []id    // the keys of the model's columns, in ascending order
 	model *gaussian.Model
 }
 
@@ -51,7 +51,7 @@ func mergeRelations(a, b relation) relation {
 	return relation{addCounts(a.count, b.count), rows, laterFit(a.fit, b.fit), odd, restarts}
 }
 
-// tail returns that of a relation, or an empty one if it is from before a restart.
+// tail returns the relation's tail, or an empty tail if it predates a restart.
 func (r *relation) tail(restarts float64) *tail {
 	if r.restarts < restarts {
 		return &noTail
@@ -74,7 +74,7 @@ func fitOf(p *shared.Parts[relation]) fit { return laterFit(laterFit(p[0].fit, p
 
 func rowsSeen(p *shared.Parts[relation]) float64 { return p[0].count + p[1].count + p[2].count }
 
-// offer adds a copy of a row to the last of the parts, if its priority is small enough.
+// offer adds a copy of a row to this server's part of the relation, if its priority is small enough.
 func offer(p *shared.Parts[relation], row numeric) {
 	for i := range p {
 		if rows := p[i].rows; len(rows) == relationRows && row.priority >= rows[relationRows-1].priority {
@@ -94,7 +94,7 @@ func offer(p *shared.Parts[relation], row numeric) {
 	own.rows = own.rows[:min(len(own.rows), relationRows)]
 }
 
-// appendValues appends the row's numbers for some keys in ascending order, or NaN where it has none.
+// appendValues appends the row's numbers for keys, which are ascending, or NaN where it has none.
 func (r *numeric) appendValues(values []float64, keys []id) []float64 {
 	i := 0
 	for _, key := range keys {
@@ -110,7 +110,7 @@ func (r *numeric) appendValues(values []float64, keys []id) []float64 {
 	return values
 }
 
-// isOutdated reports whether a relation with some rows needs a new fit. Fits of many columns are slow, and therefore rarer.
+// isOutdated reports whether a relation with that many rows needs a new fit. Fits of many columns are slow, and therefore rarer.
 func (f fit) isOutdated(rows float64) bool {
 	const shortest, usual, perColumn = 25, 250, 15
 	interval := min(f.at/4, float64(max(usual, perColumn*len(f.keys))))
@@ -158,7 +158,7 @@ func (r relation) sharperTail(f fit, s *Scratch) (fresh tail, ok bool) {
 	return fresh, len(distances) >= few && inflated(distances[int((1-many)*float64(len(distances)))])
 }
 
-// distance returns that of a row from a fit, if it has one.
+// distance returns the distance of a row from the fit, or false if it cannot be computed.
 func (f fit) distance(row *numeric, s *Scratch) (distance float64, ok bool) {
 	if f.model == nil {
 		return 0, false
@@ -167,10 +167,10 @@ func (f fit) distance(row *numeric, s *Scratch) (distance float64, ok bool) {
 	return f.model.Distance(s.values, &s.gaussian)
 }
 
-// currentKeys returns the keys that are frequent enough for a fit, and from when on all of them have occurred.
+// currentKeys returns the keys that are frequent enough for a fit, and the time since which all of them have occurred.
 func currentKeys(rows []*numeric) (keys []id, since float64) {
 	type usage struct {
-		first, count int // in the rows by age
+		first, count int // the first occurrence and the number of occurrences in the rows, sorted by age
 	}
 	rows = slices.SortedFunc(slices.Values(rows), func(a, b *numeric) int { return cmp.Compare(a.at, b.at) })
 	usages, widest := map[id]usage{}, 0
@@ -186,7 +186,7 @@ func currentKeys(rows []*numeric) (keys []id, since float64) {
 		widest = max(widest, len(rows[from].keys))
 	}
 
-	const rare = 5 // a key is left out unless one in this many rows has had it since its first
+	const rare = 5 // a key is left out unless 1/rare of the rows since its first occurrence have it
 	for _, key := range slices.Sorted(maps.Keys(usages)) {
 		u := usages[key]
 		frequent := u.count >= gaussian.MinRows(widest) && rare*u.count >= len(rows)-u.first

@@ -12,7 +12,8 @@ import (
 // relation of the rows with these strings.
 
 const (
-	// maxRelations limits their number. Once it is reached, only one row in admission can replace one that is new or silent.
+	// maxRelations limits the number of relations. At the limit, only 1/admission of the rows may replace a new or silent
+	// relation.
 	maxRelations = 64
 	admission    = 1000
 
@@ -25,8 +26,8 @@ type comparison struct {
 	name   id
 	odd    oddness // zero if there is no fit for the row
 	score  float64
-	age    float64 // of the relation's incident
-	faulty bool    // whether the row prolongs that, or the incident of a key
+	age    float64 // the age of the relation's incident
+	faulty bool    // whether the row prolongs that incident or the incident of a key
 	ready  bool    // whether the relation has enough distances for reliable scores
 }
 
@@ -81,7 +82,7 @@ func (m *Detector) compare(name id, s *Scratch) comparison {
 	var v topScore
 	v.weigh(c.odd, tails, s)
 
-	// One more view raises more alarms by chance, so it has a handicap. Below an alarm, that shrinks with the score.
+	// One more view raises more alarms by chance, so it has a handicap. Below an alarm, the handicap shrinks with the score.
 	score := v.score() - handicap*min(v.score()/(Alarm+handicap), 1)
 	score = m.temper(score, c.odd, tails, s)
 	c.score, c.age = m.assess(name, score, math.Sqrt(distance), rowsSeen(p), mostAlarms(s.observation.inSeries()), s)
@@ -122,7 +123,7 @@ func (m *Detector) learnRelations(o *observation, all float64, s *Scratch) {
 	}
 }
 
-// renew gives the last of the parts a new fit, and a new tail if the old one does not suit that.
+// renew gives this server's part of a relation a new fit, and a new tail if the old tail does not suit the fit.
 func renew(p *shared.Parts[relation], s *Scratch) {
 	all, own := mergeRelations(mergeRelations(p[0], p[1]), p[2]), &p[2]
 	own.fit = all.refit()

@@ -7,8 +7,8 @@ import (
 // rows returns how many data have been compared as a whole.
 func (m *Detector) rows() float64 { return occurrences(m.keys.parts(allData)) }
 
-// scoreRow returns the score of a datum as a whole or of its oddest value, whichever is higher, and
-// its distance from the sample, or -1 if that is not to be learned. It sets the scratch's features.
+// scoreRow returns the score of a datum as a whole or of its oddest value, whichever is higher, and its
+// distance from the sample, or -1 if the distance is not to be learned. It sets the scratch's features.
 func (m *Detector) scoreRow(o *observation, s *Scratch) (score, distance float64) {
 	all := m.keys.parts(allData)
 	n := occurrences(all)
@@ -47,7 +47,7 @@ func (m *Detector) scoreValues(o *observation, rows float64, s *Scratch) (score 
 	chance := math.Log10(float64(len(o.numbers) + len(o.elements) + o.categories))
 	discounted := func(v topScore) float64 { return max(v.score()-chance-handicap, 0) }
 
-	var usual topScore // of the numbers that are neither extreme nor part of an incident
+	var usual topScore // the top score of the numbers that are neither extreme nor part of an incident
 	s.features = s.features[:0]
 	for _, list := range [][]number{o.numbers, o.elements} {
 		for i := range list {

@@ -14,7 +14,7 @@ type sample struct {
 
 // row is a datum in the sample.
 type row struct {
-	priority float64 // the smallest ones stay
+	priority float64 // the rows with the smallest priorities are kept
 	at       float64 // the number of data before it
 	features []feature
 	own      bool // other servers do not have it yet
@@ -22,7 +22,7 @@ type row struct {
 
 const (
 	sampled = 128 // the number of data in the sample
-	share   = 8   // a datum is compared with the nearest one in share of these
+	share   = 8   // a datum is compared with the nearest 1/share of the sample
 	// A datum is only compared with data that are older by a third of all data, or
 	// by delay. Otherwise, long faults would soon look normal.
 	delay = 1000
@@ -39,7 +39,7 @@ func (s *sample) add(features []feature, at, random float64) {
 	}
 }
 
-// priority returns that of a datum after some others, given a random number between 0 and 1.
+// priority returns the sampling priority of the datum at position at, given a random number between 0 and 1.
 func priority(at, random float64) float64 { return math.Log(-math.Log(random)) - at/memory }
 
 // insert adds a row and removes the last one if there are too many. Of rows with
@@ -121,8 +121,8 @@ func (s *sample) distance(features []feature, all float64) float64 {
 	return sum / float64(len(near))
 }
 
-// distance returns the distance between two data, or any number from limit if it
-// is at least that.
+// distance returns the distance between two data, or any number ≥ limit if the distance reaches
+// limit.
 func distance(a, b []feature, limit float64) (sum float64) {
 	i, j := 0, 0
 	for i < len(a) && j < len(b) {

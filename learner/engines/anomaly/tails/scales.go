@@ -10,10 +10,10 @@ import (
 // The scales in the sample are only updated from time to time. A loaded model answers queries with fresh ones, as in all
 // releases. It resumes learning with the saved ones, so that it ends up like a model that was never saved.
 
-// scaling is the state of these updates.
+// scaling is the state of the periodic updates of the sample's scales.
 type scaling struct {
 	next   float64   // the number of rows at the next update
-	scales []float64 // of all features in the sample
+	scales []float64 // the scales of all features in the sample
 }
 
 // presentScaling returns the scaling that queries use.

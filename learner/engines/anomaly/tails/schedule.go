@@ -17,8 +17,8 @@ type peak struct {
 type schedule struct {
 	changes float64 // how often it has changed; MIX keeps the schedule with the most
 	peaks   []peak  // in the order of their arrival; the list is replaced, never changed
-	open    peak    // the present one, unless its height is 0
-	base    float64 // the number before that
+	open    peak    // the peak in progress; its height is 0 if there is none
+	base    float64 // the number before the open peak
 }
 
 const (
@@ -26,12 +26,12 @@ const (
 
 	maxPeaks    = 64
 	longestPeak = day / 6
-	// punctuality is by how many seconds the beginning of a recurring peak may vary.
+	// punctuality is the tolerance for the start of a recurring peak, in seconds.
 	punctuality = 45 * 60
-	// overshoot is how many times higher or longer than the earlier ones it may be.
+	// overshoot is the factor by which a recurring peak may be higher or longer than the earlier ones.
 	overshoot = 1.5
 
-	// A peak is expected if it has occurred on this many of the recent days, or on the same weekday of the recent weeks.
+	// A peak is expected if it has occurred on recurrences of the recent days, or on the same weekday of the recent weeks.
 	recurrences = 3
 	recentDays  = 10
 	recentWeeks = 4
@@ -47,7 +47,7 @@ func (c schedule) next(x, last, clock float64, steep bool) schedule {
 		return c
 	}
 
-	const returned = 0.25 // of the height
+	const returned = 0.25 // a peak ends when the series is back within this share of its height
 	c.changes++
 	c.open.to = clock
 	switch share := (x - c.base) / c.open.height; {

@@ -37,8 +37,8 @@ const (
 
 // series is what is known about a series of numbers.
 type series struct {
-	points float64 // all points ever
-	quiet  float64 // the number of points until which no anomaly is reported
+	points float64 // the total number of points
+	quiet  float64 // no anomaly is reported until points reaches this number
 	levels *levels // never changed after the series has been sent to other servers
 	odd    [views]tail
 }
@@ -64,9 +64,9 @@ func latest(list ...*levels) (l *levels) {
 
 // levels are what is normal for a series at the moment.
 type levels struct {
-	points              float64 // that these levels have been computed from
+	points              float64 // the number of points that the levels were computed from
 	last, repeated      float64 // the last number, and how often it was repeated
-	short, medium, long float64 // means
+	short, medium, long float64 // moving averages
 	center              float64 // a short mean that begins with the first number
 	variance, longTerm  float64 // the mean squared distances from the center, short and long
 	usual               float64 // the mean logarithm of the variance

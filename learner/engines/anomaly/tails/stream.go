@@ -15,8 +15,8 @@ type stream struct {
 
 // track is the part of a stream that depends on the order of the points.
 type track struct {
-	count    float64 // all points ever
-	glitches float64 // that were left out of the levels; they fade like the long mean
+	count    float64 // the total number of points
+	glitches float64 // the number of glitches left out of the levels; it decays like the long mean
 	pause    float64 // for how many more points an alarm is not repeated
 	peak     float64 // the largest distance from the long mean since that alarm
 
@@ -26,14 +26,14 @@ type track struct {
 
 	levels
 
-	// The rest is zero before edition 3.
-	restarts float64 // how often the series has begun again; count and the tails are those since then
+	// The remaining fields are zero before edition 3.
+	restarts float64 // how often the series has restarted; count and the tails cover the time since the last restart
 	calm     float64 // grows with each point that varies far less than the remembered ones
 	pace     pace
 }
 
-// escalation is how many times farther from the mean than all points since an alarm a point
-// must be to raise another one during the pause.
+// During the pause after an alarm, a point raises another alarm only if it is escalation times as
+// far from the mean as the peak.
 const escalation = 2
 
 // mergeStreams returns what two servers have learned together. The track is that of the server that
@@ -48,7 +48,7 @@ func mergeStreams(a, b stream) stream {
 
 var noTail tail
 
-// tail returns that of a view, which is empty if the series has begun again since, as a track shows.
+// tail returns the tail of a view, or an empty tail if t shows that the series has restarted since.
 func (s *stream) tail(view int, t *track) *tail {
 	if s.track != nil && s.track.restarts != t.restarts {
 		return &noTail
@@ -56,7 +56,7 @@ func (s *stream) tail(view int, t *track) *tail {
 	return &s.odd[view]
 }
 
-// tails returns those of a view in all parts.
+// tails returns the tail of a view from each part of the stream.
 func (t *track) tails(view int, p *shared.Parts[stream]) [3]*tail {
 	return [3]*tail{p[0].tail(view, t), p[1].tail(view, t), p[2].tail(view, t)}
 }
@@ -99,7 +99,7 @@ func (t *track) clone() *track {
 	return &c
 }
 
-// collect adds one of the first points. With the last of them, it learns those that are no
+// collect adds one of the first points. With the last of them, it learns those that are not
 // glitches.
 func (s *stream) collect(x float64, hour int) {
 	t := s.track

@@ -16,11 +16,11 @@ import (
 type supplement struct {
 	habits    *store[habit]    // by series
 	relations *table[relation] // by the name of their series, or allRows
-	prefixes  *table[float64]  // how many different words have followed the beginning of a pattern
-	incidents incidents        // of the rows that this server has learned
+	prefixes  *table[float64]  // how many different words have followed a pattern prefix
+	incidents incidents        // open incidents in the rows that this server has learned
 
-	// legacy is set for a model that was stored without a supplement. One can double its size, and changes which data raise
-	// alarms. So the model stays without, even after clear, until a MIX shows that its cluster has one.
+	// legacy is set for a model that was stored without a supplement. A supplement can double a model's size, and changes which
+	// data raise alarms. So the model stays without one, even after clear, until a MIX shows that its cluster has one.
 	legacy bool
 }
 
@@ -36,7 +36,7 @@ func newSupplement() supplement {
 	}
 }
 
-// shares returns those of its tables. Rows without a relation of their own use that of all rows, and so are not lost.
+// shares returns the memory shares of the supplement's tables. Rows without their own relation use allRows, and so are not lost.
 func (u *supplement) shares() []retention.Share {
 	return []retention.Share{
 		{Index: u.prefixes.index, Name: "beginnings of patterns", Ample: 8 << 10, Tight: 256},
@@ -73,7 +73,7 @@ func (u *supplement) mixables() []engine.Mixable {
 	return []engine.Mixable{trailing[habit]{u.habits, u}, trailing[relation]{u.relations.store, u}, trailing[float64]{u.prefixes.store, u}}
 }
 
-// state passes what was updated last. The states of earlier releases end before it.
+// state saves or restores the eviction order of the tables. The states of earlier releases end before it.
 func (u *supplement) state(s *engine.State) {
 	if s.Reading() && !s.More() {
 		return
@@ -131,7 +131,7 @@ func (p examplePart) Unpack(r *mpack.Reader, from engine.Source) (commit func(),
 	}, again.Err()
 }
 
-// incidents has those that have not ended, by their views.
+// incidents holds the open incidents, by view.
 type incidents map[id]incident
 
 // Pack implements engine.Part: {view: [rows before, calm rows, alarms, largest oddness]}.

@@ -11,7 +11,7 @@ import (
 type store[V any] struct {
 	*shared.Table[V]
 	kind shared.Kind[V]
-	none shared.Parts[V] // stays zero
+	none shared.Parts[V] // returned for missing rows; stays zero
 }
 
 func newStore[V any](kind shared.Kind[V]) *store[V] {
@@ -26,7 +26,7 @@ func (t *store[V]) parts(id []byte) *shared.Parts[V] {
 	return &t.none
 }
 
-// change returns the parts of a row, which it adds if there is none. Only the last part may be changed.
+// change returns the parts of a row, and adds the row if it is missing. Only the last part may be changed.
 func (t *store[V]) change(id []byte) *shared.Parts[V] {
 	i := t.Row(id)
 	t.Own(i)

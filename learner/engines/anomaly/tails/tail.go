@@ -53,7 +53,7 @@ func (t *tail) fade() {
 	}
 }
 
-// mergeTails returns the tail of the data of both.
+// mergeTails returns the sum of two tails.
 func mergeTails(a, b tail) tail {
 	t := tail{n: a.n + b.n, bins: make([]bin, 0, max(len(a.bins), len(b.bins)))}
 	w := walk{a.bins, b.bins}
@@ -92,8 +92,7 @@ func (w *walk) next() (next bin, ok bool) {
 	return next, ok
 }
 
-// few is the number of data below which a score is at most the logarithm of this
-// number.
+// While a tail has fewer than few data, a score is at most log10(few).
 const few = 200
 
 // farthest limits the influence of a single datum on the extrapolation, in powers

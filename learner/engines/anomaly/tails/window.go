@@ -13,7 +13,7 @@ const (
 
 // window is a summary of the latest numbers under a key.
 type window struct {
-	index   float64 // how many windows have ended before it
+	index   float64 // the number of earlier windows
 	numbers summary
 }
 

@@ -3,7 +3,7 @@ package coreset
 // candidate is a vector that has not been dropped yet.
 type candidate struct {
 	index    int
-	distance float64 // from the vectors drawn
+	distance float64 // the distance from the drawn vectors
 }
 
 // farthestFirst moves the n farthest candidates to the front, the farthest

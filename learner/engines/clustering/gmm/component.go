@@ -5,7 +5,7 @@ import "math"
 // component is a normal distribution, or the sums from which it is computed.
 type component struct {
 	mean   []float64
-	factor factor // of the covariance; the sum of outer products before that
+	factor factor // the factorized covariance; before finish, the sum of outer products
 	weight float64
 }
 

@@ -26,7 +26,7 @@ func (f *factor) decompose(least float64) {
 	for start := 0; start < len(f.cells); n++ {
 		row := f.cells[start:][: n+1 : n+1]
 		start += n + 1
-		// Row n of L D, from which that of L follows.
+		// Compute row n of L D, from which row n of L follows.
 		for j := range n {
 			other := f.row(j)
 			row[j] -= dot(row[:j], other)

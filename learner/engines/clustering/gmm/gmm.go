@@ -40,7 +40,7 @@ type GMM struct {
 	seed   uint32
 	random *mt19937.Source
 
-	keys *sparse.Keys // of the last run
+	keys *sparse.Keys // the keys of the last run
 	space
 	parts []component
 }
@@ -179,7 +179,7 @@ func (g *GMM) Center(c int) sparse.Vector {
 // query is memory for finding components.
 type query struct {
 	v     vector
-	probs []float64 // of every component
+	probs []float64 // the probability of each component
 	rest  []float64 // a number for every dimension
 }
 

@@ -16,7 +16,7 @@ type KMeans struct {
 	k       int
 	metric  sparse.Metric
 	random  *mt19937.Source
-	keys    *sparse.Keys // of the last run
+	keys    *sparse.Keys // the keys of the last run
 	centers []sparse.Vector
 	located []sparse.Normed // the centers, for the present ranking of keys
 }
@@ -54,8 +54,8 @@ func (m *KMeans) Run(s *sparse.Sample) error {
 	return nil
 }
 
-// locate prepares centers that were found with other keys, or another ranking
-// of the same, for Nearest.
+// locate prepares centers that were found with other keys, or another ranking of the same keys, for
+// Nearest.
 func (m *KMeans) locate(before *sparse.Keys) {
 	if before != m.keys {
 		for i, c := range m.centers {

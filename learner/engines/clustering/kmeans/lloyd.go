@@ -23,7 +23,7 @@ type lloyd struct {
 
 	assigned []int32 // the center of every vector
 	members  []int32 // the vectors, center by center, each center's in order
-	ends     []int   // of every center's members
+	ends     []int   // by center: the end of its range in members
 	changed  []bool  // whether a center's members have changed
 
 	// Memory of meanSparse: a sum for every feature, and which are in use.

@@ -12,9 +12,9 @@ const none = -1
 // group is the mean of a set of rows. Adding or removing one takes time only for its coordinates.
 type group struct {
 	n       float64
-	mean    []float64 // of the dense coordinates
-	count   []float64 // how many rows have each of these
-	sum     []float64 // of the sparse coordinates
+	mean    []float64 // the mean of the dense coordinates
+	count   []float64 // by dense coordinate: how many rows have it
+	sum     []float64 // the sum of the sparse coordinates
 	length2 float64   // the squared length of sum
 }
 

@@ -6,9 +6,9 @@ import (
 	"github.com/jubatus/jubatus-go/learner/kernels/layers"
 )
 
-// panel has many points in single precision, and bounds their squared distances from another one with vector instructions.
-// Servers of all releases must find the same clusters, so the bounds only serve to skip distances that cannot matter.
-// They ignore sparse coordinates.
+// panel has many points in single precision, and bounds their squared distances from another point
+// with vector instructions. Servers of all releases must find the same clusters, so the bounds only
+// serve to skip distances that cannot matter. They ignore sparse coordinates.
 type panel struct {
 	origin []float64 // near the points, which keeps rounding errors small
 	// Each block of layers.Width points has a vector for each coordinate, and one with their squared lengths.
@@ -21,7 +21,7 @@ func newPanel(origin []float64, points int) *panel {
 	return &panel{origin, make([]layers.Vec, blocks*(len(origin)+1)), make([]layers.Term, len(origin)+1)}
 }
 
-// blockOf returns the vectors that have a point.
+// blockOf returns the vectors of the block that contains a point.
 func (p *panel) blockOf(point int) []layers.Vec {
 	size := len(p.origin) + 1
 	return p.vectors[point/layers.Width*size:][:size]
@@ -54,7 +54,7 @@ func (q *probe) set(dense, origin []float64) {
 		coordinates[j] = float32(x)
 	}
 
-	// Each term adds a relative error of up to 2⁻²³. Twice as much also covers those of the exact distances.
+	// Each term adds a relative error of up to 2⁻²³. Twice as much also covers the errors of the exact distances.
 	const absoluteError = 1e-20
 	relativeError := float64(len(coordinates)+8) * 0x1p-22
 	q.length2 = length2*(1-relativeError) - absoluteError
@@ -73,7 +73,7 @@ func (p *panel) set(point int, q *probe) {
 	block[len(p.origin)][lane] = float32(q.length2)
 }
 
-// bound sets dst to lower bounds for the squared distances of some points from a probe. first is a multiple of layers.Width.
+// bound sets dst to lower bounds for the squared distances of len(dst) points from a probe. first is a multiple of layers.Width.
 func (p *panel) bound(dst []float64, first int, q *probe) {
 	var sums layers.Vec
 	length2 := q.length2

@@ -26,7 +26,7 @@ func (c Config) MaxBytes() int { return c.Slots / 4 * slotBytes }
 type Sample struct {
 	entries []entry
 	clock   uint64 // the slots of all points that were ever added
-	slots   int    // those of the entries
+	slots   int    // the slots that the entries occupy
 }
 
 type entry struct {
@@ -67,7 +67,7 @@ func (s *Sample) Add(p *Point) {
 // Overfull reports whether the points take more than twice the slots that Trim leaves.
 func (s *Sample) Overfull(c Config) bool { return s.slots > 2*c.Slots }
 
-// DropBefore removes the points that were added before the clock had a value.
+// DropBefore removes the points that were added before the given clock.
 func (s *Sample) DropBefore(clock uint64) {
 	s.drop(func(i int) bool { return s.entries[i].stamp < clock })
 }

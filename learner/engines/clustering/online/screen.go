@@ -2,8 +2,8 @@ package online
 
 import "github.com/jubatus/jubatus-go/learner/kernels/layers"
 
-// screen bounds the squared distances between the rows and the centers of a problem from below. Where panels do not pay,
-// it has none, and all bounds are 0.
+// screen bounds the squared distances between the rows and the centers of a problem from below.
+// Where panels do not pay, it has no panels, and all bounds are 0.
 type screen struct {
 	rows, centers *panel
 	rowProbes     []probe // kept, because each pass over the rows needs them
@@ -12,9 +12,9 @@ type screen struct {
 	byRow         [layers.Width]float64
 }
 
-// screenPays reports whether panels save time for k clusters of some rows.
+// screenPays reports whether panels save time for k clusters of the rows.
 func screenPays(rows []row, k int) bool {
-	const leastClusters, leastCoordinates = 6, 32 // of all centers
+	const leastClusters, leastCoordinates = 6, 32 // leastCoordinates counts the coordinates of all centers
 	bounded := 0
 	for i := range rows {
 		if r := &rows[i]; !r.holes && len(r.dense) > len(r.sparse) {
@@ -35,14 +35,14 @@ func (s *screen) addPanels(rows []row, origin []float64) {
 	}
 }
 
-// setCenters makes some groups those of boundCenters.
+// setCenters sets the groups whose distances boundCenters bounds.
 func (s *screen) setCenters(all groups) {
 	for label := range all {
 		s.setCenter(label, &all[label])
 	}
 }
 
-// setCenter must be called when one of these groups has changed.
+// setCenter must be called when a group passed to setCenters has changed.
 func (s *screen) setCenter(label int, g *group) {
 	if s.centers != nil {
 		s.aim(&s.centerProbe, g)
@@ -65,7 +65,7 @@ func (s *screen) aim(q *probe, g *group) {
 	}
 }
 
-// boundRows returns the bounds for a center and the block of rows that begins with one. They are valid until the next call.
+// boundRows returns the bounds for a center and the block of rows that begins at first. They are valid until the next call.
 func (s *screen) boundRows(first int, center *probe) *[layers.Width]float64 {
 	if s.rows != nil {
 		s.rows.bound(s.byRow[:], first, center)

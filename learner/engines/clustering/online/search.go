@@ -12,20 +12,20 @@ type problem struct {
 	space *space
 	rows  []row
 	k     int
-	limit float64   // of a row's squared distance
+	limit float64   // the cap on a row's squared distance
 	total float64   // the cost with one center
 	mean  []float64 // the dense coordinates of that center
 
 	screen     screen
-	candidates []candidate // memory of open
-	sums       []float64   // likewise
+	candidates []candidate // reusable memory for open
+	sums       []float64   // reusable memory for open
 }
 
 // solution assigns each row to a group, or to none.
 type solution struct {
 	labels []int
 	groups groups
-	costs  []float64 // of the rows
+	costs  []float64 // the cost of each row
 	cost   float64   // their sum
 }
 
@@ -80,8 +80,8 @@ func (p *problem) evaluate(labels []int) *solution {
 // not if that is less. With texts, even good centers explain little.
 func (p *problem) significance(cost float64) float64 { return max(min(cost, p.total-cost), 0) }
 
-// solve improves earlier labels, and tries others. These only win if they are clearly better, so that
-// clusters do not alternate between equally good solutions.
+// solve improves earlier labels, and tries other labelings. Those only win if they are clearly
+// better, so that clusters do not alternate between equally good solutions.
 func (p *problem) solve(earlier []int, random *rand.Rand) []int {
 	const margin, maxSwaps = 0.005, 8
 	best := p.improve(earlier)

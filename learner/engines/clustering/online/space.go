@@ -27,7 +27,7 @@ type space struct {
 type axis struct {
 	origin, unit float64
 	kind         kind
-	key          uint32 // of a word
+	key          uint32 // for a word: the number of its key
 	rows         int    // how many points have the feature
 	dense        bool   // whether most points have it
 	at           int    // the index among the dense or the sparse coordinates, or none
@@ -49,10 +49,10 @@ const wordsLength = 0.35
 // row is a point in the coordinates of a space.
 type row struct {
 	dense   []float64 // NaN if unknown
-	holes   bool      // whether any of these may be unknown
+	holes   bool      // whether any dense coordinate may be unknown
 	sparse  []coordinate
 	length2 float64 // the squared length of the sparse coordinates
-	rest2   float64 // that of the words without a coordinate
+	rest2   float64 // the squared length of the words without a coordinate
 	known   bool    // whether the space knows any of the point's keys
 }
 
@@ -94,8 +94,8 @@ func newSpace(entries []entry, limit int) (*space, []row) {
 	return s, s.rows(entries, axes)
 }
 
-// rarity returns the inverse document frequency of a word that some of n points have. It is limited,
-// because very rare words would form small clusters of texts that quote each other.
+// rarity returns the inverse document frequency of a word that rows of n points have. It is
+// limited, because very rare words would form small clusters of texts that quote each other.
 func rarity(rows int, n float64) float64 { return min(math.Log((n+1)/(float64(rows)+0.5)), 3) }
 
 // shareUnit gives one unit to many numbers with similar ranges. They are probably the elements of an
@@ -169,8 +169,8 @@ func (s *space) newAxis(name []byte) axis {
 	return a
 }
 
-// find returns the number of a feature. Points often have the same features, so it is probably the
-// given one.
+// find returns the number of a feature. Points often have the same features, so it tries probably
+// first.
 func (s *space) find(name []byte, probably uint32) (uint32, bool) {
 	if uint64(probably) < uint64(len(s.axes)) && s.names.Name(probably) == string(name) {
 		return probably, true
@@ -184,7 +184,7 @@ func (s *space) find(name []byte, probably uint32) (uint32, bool) {
 	return numbering.None, false
 }
 
-// scale makes the range of a number's values its unit. share is that of the points that have it.
+// scale makes the range of a number's values its unit. share is the fraction of the points that have the number.
 func (a *axis) scale(values []float64, share float64) {
 	slices.Sort(values)
 	median := values[len(values)/2]
@@ -232,8 +232,8 @@ func extent(v []float64) (low, high float64) {
 // placer converts features to rows, and reuses its memory.
 type placer struct {
 	row   row
-	words []pendingWord // of one key
-	key   uint32        // its number
+	words []pendingWord // the words of the current key
+	key   uint32        // the number of the current key
 }
 
 type pendingWord struct {

@@ -19,16 +19,16 @@ type Stream struct {
 	revision uint64
 	fit      fit
 	groups   groups
-	novelty  float64 // of the points since the revision
+	novelty  float64 // the total novelty of the points since the last revision
 	memory   Memory
 }
 
 // fit is what a revision has found, besides the labels.
 type fit struct {
 	space   *space
-	points  int     // the first points of the sample were clustered
-	slots   int     // of these
-	limit   float64 // as in problem
+	points  int     // how many points, from the start of the sample, were clustered
+	slots   int     // the slots of those points
+	limit   float64 // see problem.limit
 	typical float64 // the expected squared distance of a further point from its center
 }
 
@@ -108,7 +108,7 @@ func (s *Stream) revise() {
 		p.screen.addPanels(p.rows, p.mean)
 	}
 	labels := p.solve(slices.Clone(earlier), rand.New(rand.NewPCG(s.revision, s.sample.clock)))
-	// Recent points may have been in a cluster only because theirs did not exist yet.
+	// Recent points may have been in a cluster only because their own cluster did not exist yet.
 	renumber(labels, earlier, p.k, func(i int) int {
 		if s.sample.entries[i].stamp >= recent {
 			return 1
@@ -121,7 +121,7 @@ func (s *Stream) revise() {
 
 // problem returns the problem of clustering points, and their present labels.
 func (s *Stream) problem(entries []entry) (*problem, []int) {
-	const maxCoordinates, minFeatures = 1 << 20, 1 << 12 // of all centers, and of one
+	const maxCoordinates, minFeatures = 1 << 20, 1 << 12 // the most coordinates of all centers, and the fewest features of one center
 	space, rows := newSpace(entries, max(maxCoordinates/s.config.K, minFeatures))
 	labels := make([]int, len(entries))
 	for i, e := range entries {
@@ -182,7 +182,7 @@ func (s *Stream) Members() [][]*Point {
 	return all
 }
 
-// MembersOf returns one of the lists of Members.
+// MembersOf returns the members of one cluster, as in Members.
 func (s *Stream) MembersOf(cluster int) (members []*Point) {
 	var p placer
 	for _, e := range s.sample.entries {

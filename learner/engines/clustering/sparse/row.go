@@ -141,8 +141,8 @@ func cosine(a, b Row, normA, normB float64) float64 {
 type Locator struct {
 	keys   *Keys
 	like   Row
-	last   []uint32 // the keys located last,
-	places []uint32 // and their places
+	last   []uint32 // the keys located last
+	places []uint32 // the places of those keys
 }
 
 // Locator returns a locator for the current ranking. Rows with the same

@@ -8,7 +8,7 @@ import (
 
 // Amends reports whether Learn needs only the ratings of an event, and not the user's whole row.
 func (t *Timeline) Amends(e Event) bool {
-	const fewRatings = 128 // each can move a part of the history, so more are stored faster together
+	const fewRatings = 128 // each rating can shift part of the history, so more than this are faster to store together
 	return e.Owned && len(e.Ratings) <= fewRatings && t.find(e.User).original
 }
 
@@ -72,7 +72,7 @@ func (t *Timeline) findEntry(user, item uint32) (at int, found bool) {
 		}
 
 		if x := it.takers[len(it.takers)-back]; x.user == user {
-			first := t.locate(entries, moment{x.time, it.hash}) // of the items with that hash
+			first := t.locate(entries, moment{x.time, it.hash}) // the first of the entries with that hash
 			return first + slices.IndexFunc(entries[first:], func(e entry) bool { return e.item == item }), true
 		}
 	}
@@ -120,7 +120,7 @@ func (u *user) set(at int, e entry, rating float64) {
 	u.setPrecise(at, rating)
 }
 
-// remove removes an entry. If no other one has its step, those on the shorter side close the gap.
+// remove removes an entry. If no other entry has its step, the steps on the shorter side are shifted to close the gap.
 func (u *user) remove(at int) {
 	e := u.entries[at]
 	before, after := u.entries[:at], u.entries[at+1:]

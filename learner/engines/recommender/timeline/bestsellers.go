@@ -6,24 +6,24 @@ import (
 	"github.com/jubatus/jubatus-go/learner/kernels/layers"
 )
 
-// bestsellers caches the ratings of the most common items by user, so that a search for similar users can use vector
-// instructions in place of their long lists of takers. It is empty until such a search.
+// bestsellers caches the ratings of the most common items by user, so that a search for similar users can use
+// vector instructions in place of their long lists of takers. It is empty until the first search.
 type bestsellers struct {
-	mu      sync.Mutex // for searches
+	mu      sync.Mutex // guards the cache among concurrent searches
 	columns map[uint32]column
 }
 
 // column has an item's ratings by user. Those beyond its end are 0.
 type column []layers.Vec
 
-// usersPerTaker is the most for a bestseller. An item keeps its column up to twice as many.
+// An item is a bestseller if at least 1/usersPerTaker of the users have it. It keeps its column down to half that share.
 const usersPerTaker = 6
 
 func (t *Timeline) isBestseller(item uint32) bool {
 	return t.Frequency(item) >= layers.Width && t.Frequency(item)*usersPerTaker >= len(t.users.list)
 }
 
-// columnOf returns that of a bestseller.
+// columnOf returns the column of a bestseller.
 func (t *Timeline) columnOf(item uint32) column {
 	b := &t.bestsellers
 	b.mu.Lock()

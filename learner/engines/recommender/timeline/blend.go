@@ -4,9 +4,9 @@ package timeline
 const (
 	taste      = iota // the votes of users with similar items
 	interest          // the votes of users who had the user's latest items, for what they took around then
-	sequel            // their votes for what they took right afterwards
-	surge             // how much it was taken in the last few dozen events
-	trend             // how much it was taken in the last few thousand
+	sequel            // the votes of the same users for what they took right afterwards
+	surge             // how often the item was taken in the last few dozen events
+	trend             // how often it was taken in the last few thousand events
 	pace              // the rate at which its latest takers came
 	novelty           // how recently its first taker came
 	popularity        // how many users like it
@@ -77,8 +77,8 @@ const (
 
 // lesson is an item that a user took.
 type lesson struct {
-	gradient vector  // of its log likelihood
-	share    float64 // of its event
+	gradient vector  // the gradient of the item's log likelihood
+	share    float64 // the item's share of its event
 }
 
 // learn takes a step towards the items of one event.

@@ -13,8 +13,8 @@ import (
 // comparison is reusable memory for comparing a vector of items with all users.
 type comparison struct {
 	*Timeline
-	ratings  scratch[float64] // of the vector, by item
-	norm     float64          // of the vector
+	ratings  scratch[float64] // the vector's ratings, by item
+	norm     float64          // the vector's norm
 	products []float64        // by user; all 0 between comparisons
 	touched  []uint32         // the users whose products are not 0
 
@@ -44,8 +44,8 @@ func (t *Timeline) Overlapping(dst []topk.Match, v *fv.Vector) []topk.Match {
 	return dst
 }
 
-// Closest returns users with their exact cosines with a vector, in any order. Each user that it leaves out has the cosine 0,
-// or a lower one than n others whose cosines are positive. Two empty vectors have the cosine 1. It reuses the memory of dst.
+// Closest returns users and their exact cosines with a vector, in any order. Each user that it leaves out has the cosine 0, or a
+// lower one than n others whose cosines are positive. Two empty vectors have the cosine 1. It reuses the memory of dst.
 func (t *Timeline) Closest(dst []topk.Match, v *fv.Vector, n int) []topk.Match {
 	if v.Norm() == 0 {
 		return t.appendEmpty(dst[:0])
@@ -139,13 +139,13 @@ func (c *comparison) addTakers(item uint32, rating float64) {
 	}
 }
 
-// sumColumns sets the sums for some bestsellers.
+// sumColumns sets the sums for the given bestsellers.
 func (c *comparison) sumColumns(items []uint32) {
 	blocks := len(c.users.list)/layers.Width + 1
 	c.sums = slices.Grow(c.sums[:0], blocks)[:blocks]
 	clear(c.sums)
 
-	const atOnce = 8 // a processor reads only a few lists ahead
+	const atOnce = 8 // a processor prefetches only a few lists at a time
 	var columns [atOnce]column
 	var factors [atOnce]float32
 	terms := make([]layers.Term, 0, atOnce+1)
@@ -199,7 +199,7 @@ func (c *comparison) shortlistAll(dst []topk.Match) []topk.Match {
 	return dst
 }
 
-// mayBeClamped reports whether the limits of narrow can affect the cosine of a user with a norm.
+// mayBeClamped reports whether the limits of narrow can affect the cosine of a user with the given norm.
 func mayBeClamped(norm float64) bool { return norm > maxRating/2 || norm < 1/(maxRating*roundingError) }
 
 // estimate returns the cosine of a user from a product.

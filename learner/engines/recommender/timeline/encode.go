@@ -164,7 +164,7 @@ func appendNumbers(b []byte, numbers ...uint64) []byte {
 	return b
 }
 
-// readCounter reads a number that must have room to grow.
+// readCounter reads a number and checks that it is far from overflowing.
 func readCounter(d *mpack.Decoder) uint64 {
 	n := d.Uint64()
 	if n > math.MaxInt64/2 {

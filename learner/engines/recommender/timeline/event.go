@@ -15,14 +15,14 @@ type Event struct {
 	Ratings []Rating
 
 	Source string // the partition of a topic that has delivered the event, or ""
-	Offset uint64 // of its record there
+	Offset uint64 // the offset of the event's record in that partition
 
 	Arrival int64 // in a cluster, when this server first received it, in Unix nanoseconds
 	Fresh   bool  // whether it counts, whatever the arrival of the user's last event is; see ArrivedInFuture
 
-	// These describe the user's original data on this server after the event.
-	Owned     bool // whether they are the whole row
-	Originals int  // if so, how many items they have, including those with the rating 0
+	// The following fields describe the user's original data on this server after the event.
+	Owned     bool // whether the original data are the whole row
+	Originals int  // if Owned: how many items the row has, including those with the rating 0
 	Withdrawn int  // otherwise, how many items have the rating 0
 }
 
@@ -34,12 +34,12 @@ type Rating struct {
 
 // progress says which events a user's history contains.
 type progress struct {
-	latest     uint64     // the time of the last one
-	events     uint64     // their number
-	arrival    int64      // of the last one, as in Event
+	latest     uint64     // the time of the last event
+	events     uint64     // the number of events
+	arrival    int64      // Event.Arrival of the last event
 	deliveries []delivery // sorted by source
 
-	// These differ between servers.
+	// The following fields differ between servers.
 	secondhand bool   // whether the last event came with another server's history, and not as a call
 	withdrawn  uint32 // how many items had the rating 0 in the original data after the last event
 }
@@ -50,8 +50,8 @@ type delivery struct{ source, offset uint64 }
 // copyDelay is the longest expected time between the arrivals of a call at the two owners of a user.
 const copyDelay = 2 * time.Second
 
-// contains reports whether an event has been counted. A consumer repeats records after a failure. And in a cluster, the
-// other owner's history can overtake a call, or come before the replay of this server's journal.
+// contains reports whether an event has been counted. A consumer redelivers records after a failure. And in a
+// cluster, the other owner's history can overtake a call, or come before the replay of this server's journal.
 func (p *progress) contains(e Event) bool {
 	if e.Source == "" {
 		return p.secondhand && !e.Fresh && e.Arrival != 0 && e.Arrival <= p.arrival+int64(copyDelay)
@@ -61,7 +61,7 @@ func (p *progress) contains(e Event) bool {
 }
 
 // ArrivedInFuture reports whether the last event of e's user seems to have arrived well after e, which has just arrived. A clock
-// was wrong then, and e would be taken for a copy of that event, like all others until that time.
+// was wrong then, and e would be taken for a copy of that event, as would every event until that arrival time.
 func (t *Timeline) ArrivedInFuture(e Event) bool {
 	p := t.find(e.User).progress
 	return p.secondhand && e.Arrival != 0 && p.arrival > e.Arrival+int64(stamps.Tolerance)
@@ -108,8 +108,8 @@ func (p *progress) merge(other progress) {
 	}
 }
 
-// Learn records an event, after which the user has the items in a row. The row may be nil if Amends holds. Learn first tries to
-// predict a sample of the events. For these it returns how well that went, and for the others nil.
+// Learn records an event, after which the user has the items in a row. The row may be nil if Amends holds. For a sample
+// of the events, Learn first predicts the event and returns the quality of that prediction; otherwise it returns nil.
 func (t *Timeline) Learn(e Event, row Row) (quality *Quality) {
 	p := t.find(e.User).progress
 	p.withdrawn = uint32(e.Withdrawn)
@@ -173,7 +173,7 @@ func (t *Timeline) Follow(id string, row Row) {
 	t.store(id, row, p, keepOr(p.latest))
 }
 
-// keepOr keeps all stamps, and gives a time to new items.
+// keepOr returns a restamp that keeps existing stamps and gives new items the given time.
 func keepOr(time uint64) restamp {
 	return func(_ uint64, old stamp) stamp { return cmp.Or(old, stamp{time, 1}) }
 }

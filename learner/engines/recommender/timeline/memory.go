@@ -7,7 +7,7 @@ const (
 	perEntry  = 120
 	perItem   = 400
 	perSource = 32
-	perLetter = 3 // of an id or a name
+	perLetter = 3 // bytes per character of an id or a name
 )
 
 func itemBytes(name string) int { return perItem + perLetter*len(name) }
@@ -50,8 +50,8 @@ func (t *Timeline) Retired() int { return t.retired }
 // Compacted records that the names of all retired items have been released.
 func (t *Timeline) Compacted() { t.retired = 0 }
 
-// Evict removes the least recently active users until the model has at most some bytes, and also those that another
-// server has evicted. It calls evicted with each id.
+// Evict removes the least recently active users until the model has at most limit bytes, and also
+// those that another server has evicted. It calls evicted with each id.
 func (t *Timeline) Evict(limit int, evicted func(id string)) {
 	for {
 		oldest, ok := t.activity.Min()
@@ -63,7 +63,7 @@ func (t *Timeline) Evict(limit int, evicted func(id string)) {
 				return
 			}
 			t.horizon = oldest.moment
-			t.now = max(t.now, oldest.time+1) // the clock stands still during a sorted table
+			t.now = max(t.now, oldest.time+1) // the clock does not advance while a sorted table is learned
 		}
 
 		id := t.users.names[oldest.user]

@@ -11,21 +11,21 @@ import (
 // These bounds make the time of a search independent of the number of users.
 const (
 	maxOwn    = 512     // the user's latest items that lead to neighbors
-	maxVisits = 1 << 15 // takers of all these together
-	maxTakers = 512     // of one item
+	maxVisits = 1 << 15 // the takers visited for all those items together
+	maxTakers = 512     // the takers visited for one item
 	maxRow    = 1024    // a neighbor's latest items that vote for the taste
 	reach     = 96      // the items on either side of a shared one that vote for the interest
 
 	voters      = 256  // the neighbors that vote for a signal
-	minEvidence = 4096 // further ones vote for the taste until there are this many votes
+	minEvidence = 4096 // more neighbors vote for the taste until there are this many votes
 	shortlist   = 512  // the neighbors whose exact cosines are computed
 )
 
-// neighbor is a user who shares items with the one in a search.
+// neighbor is a user who shares items with the searching user.
 type neighbor struct {
-	product float64 // of their ratings
+	product float64 // the inner product of both users' ratings
 	overlap float64 // the items that both like, weighted by how recently the searching user took them
-	met     moment  // when the neighbor took the latest of these
+	met     moment  // when the neighbor took the latest of the shared items
 	recency float64 // the weight of that item
 }
 
@@ -57,7 +57,7 @@ func (s *Search) meet(own []entry, self uint32) (sampled bool) {
 	return sampled
 }
 
-// share adds a common item. The searching user's latest comes first.
+// share adds a common item. It must be called for the searching user's latest items first.
 func (n *neighbor) share(own float32, other taker, hash uint64, recency float64) {
 	n.product += float64(own) * float64(other.rating)
 	if own < 0 || other.rating < 0 {
@@ -75,7 +75,7 @@ func (s *Search) closest(n int, similarity func(n *neighbor, user uint32) float6
 	s.unsorted = s.unsorted[:0]
 	for i, number := range s.neighbors.numbers {
 		if len(s.users.list[number].entries) == 1 {
-			continue // nothing but the shared item
+			continue // the neighbor has only the shared item
 		}
 		if x := similarity(&s.neighbors.list[i], number); x > 0 {
 			s.unsorted = append(s.unsorted, match{i, x})
@@ -87,7 +87,7 @@ func (s *Search) closest(n int, similarity func(n *neighbor, user uint32) float6
 	return s.matches
 }
 
-// preloadEntries brings the latest entries of some neighbors into the cache.
+// preloadEntries brings the latest entries of the matched neighbors into the cache.
 func (s *Search) preloadEntries(matches []match) {
 	const linesPerUser, entriesPerLine = 16, 2
 	var lines prefetch.Lines
@@ -128,7 +128,7 @@ func (s *Search) voteByTaste(own []entry, sampled bool) {
 	}
 }
 
-// rankExactly sorts matches by their exact cosines, and keeps those for which these are positive.
+// rankExactly sorts matches by their exact cosines, and keeps those with a positive cosine.
 func (s *Search) rankExactly(own []entry, matches []match) []match {
 	if n := len(s.items.list); len(s.ratings) < n {
 		s.ratings = make([]float32, n+n/8)
@@ -150,7 +150,7 @@ func (s *Search) rankExactly(own []entry, matches []match) []match {
 	return bestMatches(matches, s.unsorted, len(matches))
 }
 
-// cosine returns that of a neighbor and the searching user, times the norm of the latter.
+// cosine returns the cosine between a neighbor and the searching user, times the searching user's norm.
 func (s *Search) cosine(user uint32) float64 {
 	product := 0.0
 	for _, e := range latest(s.users.list[user].entries, maxRow) {

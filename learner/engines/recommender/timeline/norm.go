@@ -44,7 +44,7 @@ func (s *squares) add(x float64) {
 	}
 }
 
-// repair must be called after some entries have changed. appended is whether all earlier ones have stayed in place.
+// repair must be called after entries have changed. appended is whether all earlier entries have stayed in place.
 func (s *squares) repair(entries []entry, appended bool) {
 	long, wasLong := len(entries) > shortHistory, s.exact != nil
 	if long != wasLong || !long && !appended {

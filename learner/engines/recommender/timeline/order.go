@@ -18,7 +18,8 @@ type order struct {
 }
 
 const (
-	// These are about the numbers of values in the statistics. The short one reacts soon, and the long one to weak effects.
+	// The approximate window lengths of the moving averages. The short window reacts quickly, and the long one detects weak
+	// effects.
 	orderMemory = 512
 	longMemory  = 4096
 
@@ -41,18 +42,19 @@ func (o *order) add(share float64, other order) {
 }
 
 func (o *order) itemsChange() bool {
-	const variance = 1.0 / 12 // of a p-value
+	const variance = 1.0 / 12 // the variance of a p-value
 	limit := func(memory float64) float64 { return significance * math.Sqrt(variance/(2*memory)) }
 	return o.bursts > limit(orderMemory) || o.longBursts > limit(longMemory)
 }
 
-// usersChange also holds for a negative drift, as that of users who begin with the best-known items.
+// usersChange reports whether users change their interests. A negative drift counts, too, as when users begin with the best-known
+// items.
 func (o *order) usersChange() bool {
 	variance := min(o.driftTests, orderMemory/2)
 	return math.Abs(o.drift) > significance*math.Sqrt(variance)
 }
 
-// followsTime reports whether a user with some entries is better served by a blend than by taste alone.
+// followsTime reports whether a user with the entries own is better served by a blend than by taste alone.
 func (t *Timeline) followsTime(own []entry) bool {
 	switch {
 	case t.repeats && len(own) > 0:
@@ -67,10 +69,10 @@ func (t *Timeline) followsTime(own []entry) bool {
 	return t.order.itemsChange() || hasPast(own) && usersChange
 }
 
-// hasPast reports whether some entries are from several events.
+// hasPast reports whether the entries come from more than one event.
 func hasPast(own []entry) bool { return len(own) > 0 && own[len(own)-1].step != own[0].step }
 
-// isAway reports whether a user with some entries has had no event for a while.
+// isAway reports whether the user with the entries own has had no event for a while.
 func (t *Timeline) isAway(own []entry) bool {
 	const absence = 100 // events
 	return len(own) > 0 && t.age(own[len(own)-1].time) > absence
@@ -119,7 +121,7 @@ func (t *Timeline) burstOf(it *item) float64 {
 		return -0.5
 	}
 
-	// These are the chances that the item is absent during its pause, and also one event earlier.
+	// The probabilities that the item is absent during its pause, and during a pause that is one event longer.
 	absent := chanceWithin(before, events, takes)
 	longer := 0.0
 	if before-1 >= takes {
@@ -128,8 +130,8 @@ func (t *Timeline) burstOf(it *item) float64 {
 	return (absent + longer - 1) / 2
 }
 
-// eventsSince estimates how many of all events came after a time. Before the last MIX, each tick of the clock has those of
-// several servers.
+// eventsSince estimates how many of all events came after a time. Before the last MIX, each tick of
+// the clock has the events of several servers.
 func (t *Timeline) eventsSince(time uint64, all float64) float64 {
 	if time >= t.mixed || t.horizon.time >= t.mixed {
 		return t.age(time)
@@ -139,9 +141,9 @@ func (t *Timeline) eventsSince(time uint64, all float64) float64 {
 	return own + perTick*float64(t.mixed-time)
 }
 
-// chanceWithin returns the probability that k random ones of n events are all among a given part.
+// chanceWithin returns the probability that k events drawn from n all lie within a given part.
 func chanceWithin(part, n, k float64) float64 {
-	const few = 64 // factors, which cost less than the logarithms
+	const few = 64 // multiplying up to this many factors is cheaper than the logarithms
 	if k > few {
 		return math.Exp(logArrangements(part, k) - logArrangements(n, k))
 	}
@@ -160,9 +162,9 @@ func logArrangements(n, k float64) float64 {
 	return all - rest
 }
 
-// observeDrift adds an event of a user with some entries to the evidence that users change their interests.
+// observeDrift adds an event of the user with the entries own to the evidence that users change their interests.
 func (t *Timeline) observeDrift(e Event, own []entry) {
-	const interval = 16 // between observations, once there are enough
+	const interval = 16 // events between observations, once there are enough observations
 	due := t.order.driftTests < orderMemory/2 || scramble(t.now)%interval == 0
 	if !due || !hasPast(own) || len(e.Ratings) == 0 {
 		return
@@ -183,7 +185,7 @@ func (t *Timeline) observeDrift(e Event, own []entry) {
 	}
 }
 
-// pick returns one of the items with a time.
+// pick returns one of the items with the given time, chosen by lot.
 func pick(entries []entry, time, lot uint64) uint32 {
 	compare := func(e entry, time uint64) int { return cmp.Compare(e.time, time) }
 	from, _ := slices.BinarySearchFunc(entries, time, compare)

@@ -2,7 +2,7 @@ package timeline
 
 import "iter"
 
-// ratingAt returns that of an entry in full precision.
+// ratingAt returns the rating of an entry in full precision.
 func (u *user) ratingAt(at int) float64 {
 	if u.precise != nil {
 		return u.precise[at]
@@ -33,7 +33,7 @@ func (t *Timeline) User(id []byte) int {
 	return -1
 }
 
-// ID returns that of a user.
+// ID returns the id of a user.
 func (t *Timeline) ID(user int) string { return t.users.names[user] }
 
 // Values yields the items of a user with their ratings, the oldest first. The user -1 has none.
@@ -52,7 +52,7 @@ func (t *Timeline) Values(user int) iter.Seq2[uint32, float64] {
 	}
 }
 
-// Features returns a number that is above those of all items.
+// Features returns an upper bound (exclusive) on the item numbers.
 func (t *Timeline) Features() int { return len(t.items.list) }
 
 // Feature returns the number of an item, or false if no user has it.
@@ -61,13 +61,13 @@ func (t *Timeline) Feature(name []byte) (uint32, bool) {
 	return number, ok
 }
 
-// Name returns that of an item.
+// Name returns the name of an item.
 func (t *Timeline) Name(item uint32) string { return t.items.names[item] }
 
 // Frequency returns how many users have an item.
 func (t *Timeline) Frequency(item uint32) int { return len(t.items.list[item].takers) }
 
-// RowOf returns the row with some ratings.
+// RowOf returns a Row that yields the ratings.
 func RowOf(ratings []Rating) Row {
 	return func(yield func(string, float64) bool) {
 		for _, r := range ratings {

@@ -20,7 +20,8 @@ type Query struct {
 	Among  bool // whether the listed items are the only ones to return, or those to leave out
 }
 
-// Recommendation is an item with the probability that the user takes it next. That is 0 if nothing about the user was of use.
+// Recommendation is an item with the probability that the user takes it next. The probability is 0 if nothing known about the
+// user was useful.
 type Recommendation struct {
 	Item  string
 	Score float64
@@ -67,7 +68,8 @@ func (t *Timeline) Recommend(q Query, s *Search) []Recommendation {
 	return list
 }
 
-// entriesOf returns the known items of a row, with the stamps that a user has for them. The others count as the latest.
+// entriesOf returns the known items of a row, with the stamps that a user has for them. Items that the user lacks count as the
+// latest.
 func (t *Timeline) entriesOf(row Row, user uint32) (entries []entry) {
 	ratings := map[uint32]float32{}
 	for name, rating := range row {
@@ -94,7 +96,7 @@ func (t *Timeline) entriesOf(row Row, user uint32) (entries []entry) {
 	return entries
 }
 
-// addPopular adds the n most popular of the other items to the candidates.
+// addPopular adds the n most popular items that are not candidates yet.
 func (s *Search) addPopular(n int) {
 	best := topk.NewFirst(n, s.comparePopularity, nil)
 	for item := range uint32(len(s.items.list)) {

@@ -32,11 +32,11 @@ func (r *registry[T]) remove(number uint32) {
 	r.free = append(r.free, number)
 }
 
-// scratch has values for some of a registry's numbers during a search. Its memory is reusable.
+// scratch maps some of a registry's numbers to values during a search. Its memory is reusable.
 type scratch[T any] struct {
 	places  []uint32 // by number: the index in list + 1, or 0
 	numbers []uint32 // in the order of their first use
-	list    []T      // likewise
+	list    []T      // the values, parallel to numbers
 }
 
 // reset removes all values, and makes room for the numbers below n.

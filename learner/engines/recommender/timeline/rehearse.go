@@ -9,7 +9,7 @@ import (
 // Quality has the nDCG@10 of two rankings for the items of an event, which were made before it was learned.
 type Quality struct {
 	Model   float64
-	Popular float64 // of the items that most users took in the latest events
+	Popular float64 // the nDCG of ranking items by how many users took them in the latest events
 }
 
 // samples reports whether the next event is rehearsed. That costs as much as a query, so it becomes rarer as the blends
@@ -18,7 +18,7 @@ func (t *Timeline) samples() bool {
 	const longestInterval = 128
 	rehearsalsPerLevel := uint64(8)
 	if t.repeats || t.order.itemsChange() || t.order.usersChange() {
-		rehearsalsPerLevel = 48 // the blends are in use
+		rehearsalsPerLevel = 48 // the blends are in use, so they need more rehearsals
 
 		// A server of a cluster lacks the others' latest events, and makes up for that with blends that settle sooner.
 		const earlyRehearsals = 1024
@@ -42,7 +42,7 @@ func (t *Timeline) rehearse(e Event) *Quality {
 	}
 	t.rehearsals++
 	if len(t.gains(wanted)) == 0 {
-		return &Quality{} // no ranking has items that are new
+		return &Quality{} // no ranking contains new items
 	}
 
 	self, known := t.users.numbers[e.User]
@@ -60,7 +60,7 @@ func (t *Timeline) rehearse(e Event) *Quality {
 	return quality
 }
 
-// judge ranks the candidates, compares that with the wanted items, and teaches these.
+// judge ranks the candidates, scores the ranking against the wanted items, and trains the blend on them.
 func (s *Search) judge(wanted []Rating) *Quality {
 	gains := s.gains(wanted)
 	if !s.hasAny(gains) {
@@ -88,7 +88,7 @@ func (t *Timeline) wanted(e Event) []Rating {
 // teach the blend for users with items.
 func (t *Timeline) rehearseBasket(basket []Rating) {
 	if t.repeats {
-		return // a basket has no item twice, which would speak against all repeats
+		return // a basket has no item twice, which would speak against recommending an item again
 	}
 
 	lot := func(r Rating) uint64 { return scramble(hashOf(r.Item) + t.now) }

@@ -6,13 +6,14 @@ import (
 	"github.com/jubatus/jubatus-go/learner/kernels/topk"
 )
 
-// A rehearsal uses only the first places of three rankings, and the logarithms for all other candidates would take most of its time.
+// A rehearsal uses only the first places of three rankings, so it screens out the other candidates, whose logarithms would take
+// most of its time.
 const (
 	contenders = 100 // the places of the blend's ranking from which it learns
 	judged     = 10  // the places that count for the quality
 )
 
-// screening is reusable memory for finding the candidates that can reach these places.
+// screening is reusable memory for finding the candidates that can reach the top of a ranking.
 type screening struct {
 	estimates                 []estimate
 	blended, timeless, recent leaders
@@ -27,7 +28,7 @@ type estimate struct {
 // leaders keeps the highest values of a ranking.
 type leaders struct {
 	negated topk.Smallest[float64]
-	last    float64 // the lowest of them, or -Inf while places are free
+	last    float64 // the lowest value kept, or -Inf while places are free
 }
 
 func (l *leaders) reset(places int) {
@@ -63,7 +64,7 @@ func (s *Search) scoreLeaders() {
 	s.estimateAll(&totals)
 
 	x := &s.screening
-	leastBlended := x.blended.last - logError // for those without votes
+	leastBlended := x.blended.last - logError // for candidates without votes
 	for _, weight := range s.blends[s.audience].weights {
 		leastBlended -= math.Abs(weight) * logError
 	}

@@ -18,7 +18,7 @@ type Search struct {
 	neighbors  scratch[neighbor]
 	matches    []match
 	unsorted   []match
-	ratings    []float32 // the user's, by item; all 0 outside of rankExactly
+	ratings    []float32 // the user's ratings, by item; all 0 outside of rankExactly
 	candidates scratch[candidate]
 	choices    []choice
 	active     []uint32 // memory of voteByTrend
@@ -34,10 +34,10 @@ type candidate struct {
 	recent int32 // how many users took it in the latest events
 	listed bool  // whether the filter names it
 
-	// These are 0 unless the user has the item.
+	// The following fields are 0 unless the user has the item.
 	rating float32
 	count  uint32
-	since  int32 // the user's later events
+	since  int32 // how many events the user has had since taking the item
 }
 
 // choice is a candidate that may be recommended.
@@ -51,7 +51,7 @@ type choice struct {
 // noUser is the number of a user who is not stored.
 const noUser = math.MaxUint32
 
-// gather finds the candidates for a user with some entries. A rehearsal needs all signals, even if the ranking ignores time.
+// gather finds the candidates for the user with the entries own. A rehearsal needs all signals, even if the ranking ignores time.
 func (s *Search) gather(t *Timeline, own []entry, self uint32, rehearsal bool) {
 	s.Timeline = t
 	s.audience = strangers
@@ -106,7 +106,7 @@ func (s *Search) voteByTrend() {
 	}
 }
 
-// recentUsers returns those of the latest events, the latest first.
+// recentUsers returns the users of the latest events, the latest first.
 func (s *Search) recentUsers() []uint32 {
 	s.active = s.active[:0]
 	s.activity.Descend(func(a active) bool {
@@ -116,12 +116,12 @@ func (s *Search) recentUsers() []uint32 {
 	return s.active
 }
 
-// preloadLatest brings the latest entry of some users into the cache.
+// preloadLatest brings the latest entry of each user into the cache.
 func (s *Search) preloadLatest(users []uint32) {
 	preload(users, func(number uint32) *entry { return unsafe.SliceData(latest(s.users.list[number].entries, 1)) })
 }
 
-// voteRecent lets the recent ones of some entries vote, and returns their number.
+// voteRecent lets the recent entries vote, and returns their number.
 func (s *Search) voteRecent(entries []entry) (votes int) {
 	for ; votes < len(entries); votes++ {
 		e := &entries[len(entries)-1-votes]
@@ -143,7 +143,8 @@ func (s *Search) voteRecent(entries []entry) (votes int) {
 
 func (t *Timeline) age(time uint64) float64 { return float64(int64(t.now - time)) }
 
-// eventsPerTick returns the mean number of events with the same time. In a cluster, each server's clock counts only its own.
+// eventsPerTick returns the mean number of events with the same time. In a cluster, each server's clock counts only its own
+// events.
 func (t *Timeline) eventsPerTick() float64 {
 	if t.mixed == 0 || t.sorting.rows > 0 {
 		return 1
@@ -151,7 +152,8 @@ func (t *Timeline) eventsPerTick() float64 {
 	return max(float64(t.events)/max(t.age(t.horizon.time), 1), 1)
 }
 
-// eligible reports whether an item may be recommended: some user likes it, and neither this one nor the neighbors dislike it.
+// eligible reports whether an item may be recommended: some user likes it, and neither the searching user nor the neighbors
+// dislike it.
 func (s *Search) eligible(item uint32, c *candidate) bool {
 	if c.rating != 0 {
 		return s.repeats && c.rating > 0
@@ -219,7 +221,7 @@ func (s *Search) timeless(c *choice) float64 {
 	return lastResort + c.signals[popularity]
 }
 
-// weigh sets the utilities of the choices, and their probabilities to the softmax of these.
+// weigh sets the utilities of the choices, and their probabilities to the softmax of the utilities.
 func (s *Search) weigh(utility func(*choice) float64) {
 	highest := math.Inf(-1)
 	for i := range s.choices {
@@ -239,10 +241,10 @@ func (s *Search) weigh(utility func(*choice) float64) {
 	}
 }
 
-// resolution is the inverse of the share of the votes below which they hardly count.
+// Votes hardly count below the share 1/resolution of all votes.
 const resolution = 2000
 
-// signalsOf returns those of a candidate, given the votes for all.
+// signalsOf returns the signals of a candidate, given the total votes for all candidates.
 func (s *Search) signalsOf(item uint32, totals *tally) (v vector) {
 	it := &s.items.list[item]
 	v[popularity] = math.Log(float64(1 + it.likes))

@@ -10,7 +10,7 @@ import (
 type Summary struct {
 	now        uint64
 	mixed      uint64 // the time of the last MIX
-	horizon    moment // users who were not active after it are evicted
+	horizon    moment // users who were not active after this moment are evicted
 	rehearsals uint64 // how many events have been sampled
 	order      order
 	blends     [audiences]blend
@@ -69,13 +69,13 @@ func (h *History) stampOf(hash uint64) stamp {
 	return stamp{}
 }
 
-// Adopt gives a user the items in a row that a MIX has brought, with the histories that servers have sent along. Both
-// owners of a user count each event, so the highest count is right. A server without a timeline sends no histories; its
-// new items count as one new event. Adopt reports whether a history had all events that this server has counted.
+// Adopt gives a user the items in a row from a MIX result, with the histories that the servers sent. Both owners of a
+// user count each event, so the highest count is right. A server without a timeline sends no histories; its new items
+// count as one new event. Adopt reports whether a history had all events that this server has counted.
 func (t *Timeline) Adopt(id string, row Row, histories []History) (superseded bool) {
 	p := t.find(id).progress
 
-	// If the others know all events, their times replace this server's, which no later MIX would share.
+	// If another server knows all events, its times replace this server's, which no later MIX would share.
 	superseded = slices.ContainsFunc(histories, func(h History) bool { return h.events >= p.events })
 	if superseded {
 		p.latest = 0

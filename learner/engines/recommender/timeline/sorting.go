@@ -3,7 +3,7 @@ package timeline
 // sorting detects a table that arrives row by row, sorted by item or by user and item. Such an order predicts the next row
 // very well, but says nothing about what users want next. So the blend does not learn from it, and the clock stands still.
 type sorting struct {
-	user, item uint64 // the hashes of those in the previous event
+	user, item uint64 // the hashes of the previous event's user and item
 	evidence   uint64 // grows by 1 with each event that fits a sorted table, and is halved by any other
 	rows       uint64 // the events for which the clock has stood still
 }
@@ -51,7 +51,7 @@ func (t *Timeline) observeSorting(e Event) {
 	s.user, s.item = user, item
 }
 
-// ascends reports whether a name sorts after the previous event's item, which is among some entries, as text or as a number.
+// ascends reports whether a name sorts after the previous event's item, which is in entries, as text or as a number.
 func (t *Timeline) ascends(entries []entry, name string) bool {
 	// The item is among the latest, unless it has been removed, or a MIX has brought later ones.
 	if n := len(entries); n > 0 {

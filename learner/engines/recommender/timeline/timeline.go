@@ -29,10 +29,10 @@ type Timeline struct {
 	activity *btree.BTreeG[active] // all users, the least recently active first
 	sorting  sorting
 
-	norms       []float64 // of the users' ratings; searches read many of them
+	norms       []float64 // the norm of each user's ratings; searches read many of them
 	bestsellers bestsellers
 
-	events  uint64 // of all users
+	events  uint64 // the number of events of all users
 	bytes   int    // see Bytes
 	retired int    // see Retired
 
@@ -48,7 +48,7 @@ type Row = iter.Seq2[string, float64]
 
 type user struct {
 	entries []entry // the oldest first
-	hash    uint64  // of the id
+	hash    uint64  // the hash of the id
 	progress
 
 	precise  []float64 // the ratings of the entries; may be nil if narrow has changed none
@@ -67,12 +67,12 @@ type entry struct {
 
 type item struct {
 	takers []taker // the oldest first
-	likes  int     // how many of their ratings are positive
+	likes  int     // how many takers' ratings are positive
 	takes  uint64  // the sum of their counts, where times are known
-	hash   uint64  // of the name
+	hash   uint64  // the hash of the name
 
-	// These are the times of the first taker, and of the first of the latest paceSample. A search would otherwise wait
-	// for the list of each candidate.
+	// The times of the first taker, and of the first of the latest paceSample takers. Caching them
+	// saves a search a cache miss for each candidate.
 	first, paced uint64
 }
 
@@ -84,7 +84,7 @@ func (it *item) noteTimes() {
 	}
 }
 
-// taker is a user of an item.
+// taker is a user who has an item.
 type taker struct {
 	time   uint64
 	user   uint32
@@ -241,7 +241,7 @@ func (t *Timeline) receive(row Row) {
 	}
 }
 
-// replaceEntries gives a user the received items. It touches the takers only of those that change.
+// replaceEntries gives a user the received items. It touches the takers only of the items that change.
 func (t *Timeline) replaceEntries(number uint32, next restamp) {
 	update := func(e entry) entry {
 		s := next(t.items.list[e.item].hash, stamp{e.time, e.count})

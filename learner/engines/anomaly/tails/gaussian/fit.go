@@ -14,17 +14,17 @@ const (
 	// A column is unrelated if the others explain less than this share of its variance.
 	related = 0.5
 
-	// The most deviations that a number counts as. The long tail of an unrelated column would hide the relations of the others.
+	// Caps on a standardized number, in deviations. The long tail of an unrelated column would hide the relations of the others.
 	relatedLimit   = 1e9
 	unrelatedLimit = 6
 	longTailLimit  = 3
 )
 
-// MinRows returns how many rows a fit of some columns needs.
+// MinRows returns how many rows a fit of that many columns needs.
 func MinRows(columns int) int { return max(3*columns, 50) }
 
-// Fit returns the model of some rows, and the indexes of the columns that it has. It leaves out columns that are mostly constant.
-// The model is nil if too few rows or columns remain. The rows must be in random order, and are overwritten.
+// Fit returns the model of the rows, and the indexes of the columns that it has. It leaves out columns that are mostly
+// constant. The model is nil if too few rows or columns remain. The rows must be in random order, and are overwritten.
 func Fit(rows [][]float64) (m *Model, used []int) {
 	if len(rows) == 0 {
 		return nil, nil
@@ -34,7 +34,7 @@ func Fit(rows [][]float64) (m *Model, used []int) {
 		return nil, nil
 	}
 
-	// The second step lowers the weights of outliers. Missing numbers need more, in which their estimates improve.
+	// The second step lowers the weights of outliers. Missing numbers need more steps, in which their estimates improve.
 	steps := 2
 	if missing := m.project(rows, used); missing > 0 {
 		steps = 3 + min(5, 20*missing/len(rows))
@@ -100,7 +100,7 @@ func independent(rows [][]float64) (m *Model, used []int) {
 	return m, used
 }
 
-// project reduces rows to the used columns, and removes glitches. It returns the most numbers that a column lacks.
+// project reduces rows to the used columns, and removes glitches. It returns the largest count of missing numbers in any column.
 func (m *Model) project(rows [][]float64, used []int) int {
 	missing := make([]int, len(used))
 	for r, row := range rows {
@@ -154,7 +154,7 @@ func (m *Model) improve(rows [][]float64, work []float64) bool {
 	return true
 }
 
-// rootWeights returns the square roots of the weights for rows with some squared distances. The weights add up to 1.
+// rootWeights returns the square roots of the weights for rows with the given squared distances. The weights add up to 1.
 func rootWeights(squares []float64) []float64 {
 	roots := slices.Clone(squares)
 	slices.Sort(roots)

@@ -9,9 +9,9 @@ import (
 )
 
 const (
-	// MaxColumns limits the numbers in a row, because the time for it grows with their square.
+	// MaxColumns limits the numbers in a row, because the time per row is quadratic in them.
 	MaxColumns = 128
-	// maxMissing limits the missing ones, because the time grows with their cube.
+	// maxMissing limits the missing numbers in a row, because the time is cubic in them.
 	maxMissing = 40
 )
 
@@ -19,13 +19,13 @@ const (
 type Model struct {
 	columns   []column
 	precision matrix  // the inverse covariance of the standardized numbers
-	rows      float64 // that it was fitted to
+	rows      float64 // the number of rows that the model was fitted to
 }
 
 // column describes how numbers are standardized.
 type column struct {
 	center, deviation float64
-	limit             float64 // of the absolute result
+	limit             float64 // caps the absolute value of a standardized number
 }
 
 // Columns returns how many numbers a row has.
@@ -38,14 +38,14 @@ type Scratch struct {
 	system, right []float64
 }
 
-// Distance returns the squared Mahalanobis distance of a row for each column, which is about 1 for usual rows. It fails if too many
-// numbers are missing.
+// Distance returns the squared Mahalanobis distance of a row divided by the number of columns,
+// which is about 1 for usual rows. It fails if too many numbers are missing.
 func (m *Model) Distance(row []float64, s *Scratch) (distance float64, ok bool) {
 	if !m.complete(row, s) {
 		return 0, false
 	}
 
-	// New rows are farther away than those of the fit, especially if these were few.
+	// New rows are farther away than the fitted rows, especially if there were few fitted rows.
 	k := float64(len(row))
 	square := m.precision.quadratic(s.standardized) * (1 - k/m.rows)
 	distance = (square + float64(len(s.missing))) / k
@@ -92,11 +92,11 @@ func (m *Model) complete(row []float64, s *Scratch) bool {
 // Misfit is a number that the others of its row do not explain.
 type Misfit struct {
 	Column   int
-	Expected float64 // given the others
+	Expected float64 // the value that the other numbers imply
 	size     float64
 }
 
-// Misfits returns the numbers that fit worst in a row that has a distance, the worst first.
+// Misfits returns the numbers that fit worst in a row, the worst first. Distance must succeed for the row.
 func (m *Model) Misfits(row []float64, s *Scratch) (worst []Misfit) {
 	m.complete(row, s)
 	largest := 0.0

@@ -70,7 +70,7 @@ func (m matrix) solve(b []float64) {
 	}
 }
 
-// inverse returns that of a matrix that has been factored. It is exactly symmetric.
+// inverse returns the inverse of a matrix that has been factored. It is exactly symmetric.
 func (m matrix) inverse() matrix {
 	result := newMatrix(m.size)
 	for i := range m.size {
