@@ -66,7 +66,7 @@ func Split(cfg *config.Value) (Declared, *config.Value, error) {
 
 // Declare implements declarations.Reader.
 func (t *Table) Declare(cfg *config.Value) (use func(), err error) {
-	if *t.declared.Load() == nil { // its keys are not those of data
+	if *t.declared.Load() == nil { // the table's keys are not datum keys
 		return func() {}, nil
 	}
 	all, _, err := Split(cfg)

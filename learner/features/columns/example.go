@@ -14,7 +14,7 @@ type Example []byte
 
 // Keep replaces the example with a row, unless that is large or has an array.
 func (e *Example) Keep(r *Row) {
-	const most = 100 // values, and bytes in each
+	const most = 100 // the most values in an example, and the most bytes in each value
 	for i := range r.Cells {
 		if c := &r.Cells[i]; i >= most || len(c.Text) > most || c.Kind == cell.Vector || c.Kind == cell.Set {
 			return

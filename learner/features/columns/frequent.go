@@ -13,7 +13,7 @@ import (
 // for up to maxFrequent different values, and otherwise estimates that are usually too low.
 type frequent struct {
 	values []counted
-	total  uint64 // of their counts
+	total  uint64 // the sum of the counts
 }
 
 type counted struct {
@@ -25,8 +25,8 @@ type counted struct {
 // Values of up to maxValue bytes are counted.
 const maxFrequent, maxValue = 32, 64
 
-// Once the counts lack more than crowded values, only one in 1<<sampleBits is counted, with that
-// weight. Replacing a counter for nearly every value would cost more than learning from it.
+// Once more than crowded values are missing from the counts, only one value in 1<<sampleBits is counted, with
+// that weight. Replacing a counter for nearly every value would cost more than learning from it.
 const crowded, sampleBits = 1000, 4
 
 func hashValue[T string | []byte](value T) (hash uint32) {
@@ -75,7 +75,7 @@ func (f *frequent) subtract(n uint64) {
 	f.values = slices.DeleteFunc(f.values, func(c counted) bool { return c.count == 0 })
 }
 
-// mergeFrequent returns the counts of both, the highest first.
+// mergeFrequent returns the counts of a and b together, the highest first.
 func mergeFrequent(a, b frequent) frequent {
 	all := slices.Clone(a.values)
 	for _, c := range b.values {

@@ -12,11 +12,11 @@ import (
 // Most data have the same keys as the previous one, which saves sorting them and looking them up.
 type layout struct {
 	table    *Table    // nil if the layout cannot be reused
-	declared *Declared // of the table, when the slots were made
+	declared *Declared // the table's declarations when the slots were made
 	slots    []slot    // ordered by column, and then by index
 
 	nums, strings [][]byte // the keys in the order of the datum
-	text          []byte   // their memory
+	text          []byte   // backing memory of the keys
 
 	sorted bool // whether the numbers, and the strings, are in the order of their slots
 	plain  bool // whether data with these keys are plain
@@ -24,16 +24,16 @@ type layout struct {
 
 // slot is the position of a value in a datum.
 type slot struct {
-	index int32 // among the values of its form
+	index int32 // the index among the datum's values of the same form
 	base  int32 // the length of its key without indexes
 	form  form
 
-	// The rest is only set in the first slot of a column.
+	// The remaining fields are only set in the first slot of a column.
 
 	declaration      // of the kind cell.Unknown if there is none
 	alone       bool // whether it is the column's only value, and has no index
 	values      int32
-	row         int32 // in the table, or -1
+	row         int32 // the column's row in the table, or -1
 }
 
 // keptKeys is the total length of the keys up to which a layout is reused.
@@ -86,7 +86,7 @@ func (l *layout) fits(d *datum.Datum) bool {
 	return true
 }
 
-// keep appends a copy of a key to a list, or makes the layout one that cannot be reused.
+// keep appends a copy of a key to a list, or marks the layout as not reusable if the keys are too long.
 func (l *layout) keep(list [][]byte, key []byte) [][]byte {
 	if len(l.text)+len(key) > keptKeys {
 		l.table = nil
@@ -96,7 +96,7 @@ func (l *layout) keep(list [][]byte, key []byte) [][]byte {
 	return append(list, l.text[len(l.text)-len(key):])
 }
 
-// arrange makes the layout that of a datum. It does not look up rows, so the table need not be
+// arrange computes the layout of a datum. It does not look up rows, so the table need not be
 // locked.
 func (l *layout) arrange(t *Table, d *datum.Datum) {
 	if l.belongsTo(t) && l.fits(d) {

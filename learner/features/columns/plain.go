@@ -10,7 +10,7 @@ import (
 // of strings. Converters with simple rules need less time for such a datum than it takes to fill
 // and count its cells, so it is read and learned without them.
 
-// isPlain reports whether data with the keys of some slots are plain.
+// isPlain reports whether data with the keys of the slots are plain.
 func (t *Table) isPlain(slots []slot) bool {
 	for i := range slots {
 		s := &slots[i]

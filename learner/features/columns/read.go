@@ -198,7 +198,7 @@ func (c *column) isMissing(v *value) bool {
 	return c.spelling.IsMissing(string(bytes.TrimSpace(v.text)))
 }
 
-// addElement adds a value to the elements of a vector, unless it is no number.
+// addElement adds a value to the elements of a vector, unless it is not a number.
 func (r *Row) addElement(v *value) bool {
 	x, ok := v.read()
 	if ok {
@@ -207,7 +207,7 @@ func (r *Row) addElement(v *value) bool {
 	return ok
 }
 
-// established is how many vectors of one length a column must have for another to be an error.
+// Once a column has had established vectors of one length, a vector of another length is an error.
 const established = 20
 
 func (t *Table) addVector(c *column, elements []datum.Num, r *Row) error {
@@ -226,7 +226,7 @@ func (t *Table) addVector(c *column, elements []datum.Num, r *Row) error {
 	return nil
 }
 
-// readElement reads a value in an array that is no vector. Strings are a set, and numbers are
+// readElement reads a value in an array that is not a vector. Strings are a set, and numbers are
 // columns of their own.
 func (t *Table) readElement(array *column, v *value, r *Row) {
 	own := t.column(v.key)
@@ -248,7 +248,7 @@ func (v *value) read() (float64, bool) {
 	return cell.Point.Read(bytes.TrimSpace(v.text))
 }
 
-// rewriteDate replaces a time in a notation by its text in ISO 8601.
+// rewriteDate rewrites a time in the notation n as ISO 8601.
 func (v *value) rewriteDate(n cell.DateNotation) {
 	iso, ok := n.ToISO(string(bytes.TrimSpace(v.text)))
 	if v.form == numberForm {
@@ -286,7 +286,8 @@ func (t *Table) readValue(c *column, v *value, r *Row) {
 	}
 
 	text := bytes.TrimSpace(v.text)
-	// A model that has learned such dates as strings keeps reading them so, because its rows and weights have their words.
+	// A model that has learned such dates as strings keeps reading them as strings, because its rows and weights have their
+	// words.
 	isNew := !c.declared && !t.literal && t.view(c.row).data <= cell.FewStrings
 	if (c.kind == cell.Time || isNew) && v.form == stringForm {
 		if iso, ok := cell.OrderedDateToISO(text); ok {
@@ -329,7 +330,7 @@ func (t *Table) readValue(c *column, v *value, r *Row) {
 }
 
 // addString adds a value as a string, unless it is missing. All spellings of a number give the same
-// string. If the kind is cell.Unknown, it is that of the column or follows from the value.
+// string. If kind is cell.Unknown, the column's kind or the value decides.
 func (t *Table) addString(c *column, v *value, kind cell.Kind, r *Row) {
 	text := v.text
 	if v.form == numberForm || c.declared || !t.literal {

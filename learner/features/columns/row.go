@@ -22,35 +22,35 @@ type Row struct {
 	Cells []Cell
 	// Data is how many data the table has learned.
 	Data float64
-	// Measured reports whether any of these had a time, a vector, or a number that was no code.
+	// Measured reports whether any learned datum had a time, a vector, or a number that was not a code.
 	Measured bool
 
 	plain    *datum.Datum // the datum, if ReadPlain has read it
 	datum    datum.Datum  // the result of Datum or ReadPlain
 	layout   layout
-	values   []value // of one column
+	values   []value // buffer for the values of one column
 	stats    []Stats
 	elements []datum.Num
-	texts    []byte // of numbers that are categories
-	epoch    uint64 // of the table when it was read
+	texts    []byte // the texts of numbers that are read as categories
+	epoch    uint64 // the table's epoch when the row was read
 }
 
 // Cell is a value of a datum.
 type Cell struct {
-	Key []byte // of the column: for sets and vectors, that of the array
+	Key []byte // the column's key: for sets and vectors, the key of the array
 
 	// Number is a number, a time in seconds since 1970, or the Euclidean length of a vector.
 	Number float64
 	// Text is a category, a text, an element of a set, a binary value, or a time that was a string.
 	Text []byte
-	// Elements are those of a vector with their own keys, in the order of their indexes.
+	// Elements are a vector's elements, each with its own key, in the order of their indexes.
 	Elements []datum.Num
 
 	// Stats is nil for strings, and if the table is unscaled.
 	*Stats
 
-	// Kind is that of this value, and never cell.Unknown or cell.Ignored. Mostly is that of most
-	// values of the column that the table had learned before.
+	// Kind is the kind of this value, never cell.Unknown or cell.Ignored. Mostly is the column's
+	// most frequent kind so far.
 	Kind, Mostly cell.Kind
 	// Zoned reports whether it is a time whose column declares a zone.
 	Zoned bool
@@ -58,8 +58,8 @@ type Cell struct {
 	known    bool // whether the column is recorded, or the table cannot record it
 	declared bool
 	quoted   bool  // whether it was a string other than a boolean
-	offset   int32 // of a time's zone, in seconds
-	row      int32 // of the column in the table, or -1
+	offset   int32 // the offset of a time's zone, in seconds
+	row      int32 // the column's row in the table, or -1
 }
 
 // IsString reports whether a cell is a category, a text or an element of a set.

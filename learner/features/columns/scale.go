@@ -29,14 +29,14 @@ const (
 type fences struct {
 	median float64
 	spread float64 // about the median absolute deviation; 0 if no number is an outlier
-	reach  float64 // how far from the median the usual numbers are at most
+	reach  float64 // the largest distance of a usual number from the median
 }
 
-// A number is an outlier from farSpreads spreads on. One that looks like a sentinel and is
-// negative is one from nearSpreads on, because few measurements are.
+// A number is an outlier if it is farSpreads spreads from the median. A negative number that looks
+// like a sentinel needs only nearSpreads, because few measurements are negative.
 const nearSpreads, farSpreads = 6, 20
 
-// Place returns where a number is.
+// Place classifies a number as usual, an outlier or a sentinel.
 func (f fences) Place(x float64) Place {
 	off := math.Abs(x - f.median)
 	switch {
@@ -66,8 +66,8 @@ func likeSentinel(x float64) bool {
 // sampleSize is the number of values from which fences are computed.
 const sampleSize = 64
 
-// sample is a uniform sample of numbers: those with the lowest pseudorandom ranks, in the order
-// of these. Merging samples in any order gives the same one.
+// sample is a uniform sample of numbers: those with the lowest pseudorandom ranks, sorted by rank.
+// Merging samples in any order gives the same result.
 type sample []ranked
 
 type ranked struct {
@@ -130,7 +130,7 @@ func (s sample) fences() (f fences, usual moments) {
 			values[i] = math.Abs(x - f.median)
 		}
 		slices.Sort(values)
-		// In a column that is mostly 0, that is no outlier even if all other numbers are alike.
+		// In a column that is mostly 0, 0 is not an outlier even if all other numbers are alike.
 		f.spread = max(median(values), math.Abs(middle-f.median))
 		// Few values say little about the range of the others.
 		doubt := max(12/float64(len(values)), 1)
@@ -165,7 +165,7 @@ func mergeMoments(a, b moments) moments {
 
 // estimate returns the mean and the deviation of a column, given the moments of the usual numbers
 // in its sample and of all numbers that were usual when they arrived. The latter are more precise,
-// but do not count if they contradict today's fences.
+// but do not count if they contradict the current fences.
 func (f fences) estimate(sampled, all moments) (mean, deviation float64) {
 	m, off := sampled, all.mean-f.median
 	if f.spread == 0 || all.squares+all.n*off*off <= all.n*f.reach*f.reach/4 {

@@ -66,7 +66,7 @@ func (t *Table) Put(r *mpack.Reader) (ok bool, err error) {
 	return ok, err
 }
 
-// refreshAll derives the views of some IDs, after rows may have been added or removed.
+// refreshAll derives the views of the given IDs, after rows may have been added or removed.
 func (t *Table) refreshAll(ids func(yield func([]byte) bool)) {
 	for id := range ids {
 		if row := t.summaries.Find(id); row >= 0 {

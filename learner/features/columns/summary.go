@@ -16,7 +16,7 @@ type summary struct {
 	frequent frequent
 	tally
 	sample sample
-	usual  moments // of the numbers that were within the fences when they arrived
+	usual  moments // the moments of the numbers that were within the fences when they arrived
 }
 
 // addFrequent adds a category or an element of a set that the tally has just counted.
@@ -26,10 +26,10 @@ func (s *summary) addFrequent(value []byte) {
 
 // tally is the part of a summary that is the same in whatever order its values are merged.
 type tally struct {
-	data   uint64              // that have the column
+	data   uint64              // how many data have the column
 	quoted bool                // whether a value was a string
 	kinds  [cell.Binary]uint64 // values by their kind, from cell.Number on
-	extent                     // of the numbers, the times and the lengths of the vectors
+	extent                     // covers the numbers, the times and the lengths of the vectors
 
 	shortest, longest uint32 // the numbers of elements of vectors
 }
@@ -38,7 +38,7 @@ type tally struct {
 type extent struct {
 	numbers    uint64
 	low, high  float64
-	fractional bool // whether any was no integer
+	fractional bool // whether any number was not an integer
 }
 
 // has reports whether adding a number would only change the count.
@@ -52,7 +52,7 @@ func (e *extent) add(x float64) {
 		return
 	}
 	if x = min(max(x, -limit), limit); x == 0 {
-		x = 0 // and not -0
+		x = 0 // turns -0 into 0
 	}
 	e.merge(extent{1, x, x, x != math.Trunc(x)})
 }
@@ -164,8 +164,8 @@ func readSummary(d *mpack.Decoder) (s summary) {
 	return s
 }
 
-// limit is the largest absolute value of a number in a summary: larger ones count as this, so
-// that no sum overflows.
+// limit is the largest absolute value of a number in a summary: larger ones are clamped, so that no
+// sum overflows.
 const limit = 1e100
 
 func (s *summary) valid() bool {

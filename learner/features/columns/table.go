@@ -1,10 +1,10 @@
 // Package columns records what the keys of a model's data mean, and reads data accordingly. It is
 // how engines of edition 2 read values, whatever way they came in.
 //
-// A column has the kind that the configuration declares. In other columns, each value has the
-// kind that it looks like: "3.5" is a number, "2024-05-01" a time. Their kind is that of most
-// values, and decides only where a value's form leaves room, as for a number among times. What
-// is known about a column is a summary that servers merge by MIX.
+// A column has the kind that the configuration declares. In other columns, each value has the kind
+// that it looks like: "3.5" is a number, "2024-05-01" a time. Their kind is that of most values,
+// and matters only where a value's form is ambiguous, as for a number among times. What is known
+// about a column is a summary that servers merge by MIX.
 package columns
 
 import (
@@ -28,7 +28,7 @@ type Table struct {
 	Example Example
 
 	declared atomic.Pointer[Declared]
-	sparse   atomic.Pointer[[]string] // the keys of the declared columns with that option
+	sparse   atomic.Pointer[[]string] // the keys of the columns that are declared sparse
 	literal  bool
 
 	mu        sync.RWMutex
@@ -38,7 +38,7 @@ type Table struct {
 	// have the most frequent kind of their column, so they cannot change how data are read.
 	runs  []extent
 	all   int32         // the row of allData, or -1
-	rows  int           // in use
+	rows  int           // the number of rows in use
 	epoch atomic.Uint64 // changes when rows may have been renumbered, or the kind of a column changes
 }
 
@@ -47,18 +47,18 @@ type view struct {
 	mostly cell.Kind // the kind of the tally
 	tally
 	sample  sample
-	sampled moments // of the usual numbers in the sample
+	sampled moments // the moments of the usual numbers in the sample
 	scale   Scale
 }
 
-// allData is the ID of a summary that counts all data, and as its numbers those with any
-// number. No key with this ID is recorded.
+// allData is the ID of a summary that counts all data, and, in its count of numbers, the data that
+// have any number. No key with this ID is recorded.
 var allData = []byte("\x00")
 
 // maxKey is the length of the longest key that is recorded.
 const maxKey = 256
 
-// New returns a table that has learned nothing. declared is nil if its keys are not those of data.
+// New returns a table that has learned nothing. declared is nil if the table's keys are not datum keys.
 func New(declared Declared) *Table {
 	t := &Table{summaries: shared.New(summaries), all: -1}
 	t.use(declared)
@@ -76,7 +76,7 @@ func NewLiteral(declared Declared) *Table {
 
 // Stats is what a table knows about the column of a cell.
 type Stats struct {
-	Scale // of its numbers, its times in seconds or the lengths of its vectors
+	Scale // describes the column's numbers, its times in seconds or the lengths of its vectors
 
 	// Recorded reports whether the table has learned values of the column. It records
 	// cell.MaxColumns keys of up to 256 bytes.
@@ -128,7 +128,7 @@ func (t *Table) setView(row int, v view) {
 	t.views[row] = v
 }
 
-// Keys returns those of the recorded columns.
+// Keys returns the keys of the recorded columns.
 func (t *Table) Keys() []string {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -203,11 +203,11 @@ func (t *Table) Learn(r *Row) {
 	t.describeRow(r)
 }
 
-// trusted is the size of a sample from which on its fences decide which numbers the moments get.
+// trusted is the sample size at which the fences begin to decide which numbers enter the moments.
 const trusted = 16
 
-// count counts a value of a column, and returns the own part of its summary. first reports whether
-// the value is the first of its column in a datum.
+// count counts a value of a column, and returns this server's part of its summary. first reports
+// whether the value is the first of its column in a datum.
 func (t *Table) count(row int32, kind cell.Kind, first, quoted bool) *summary {
 	own, v := t.summaries.Own(int(row)), &t.views[row]
 	own.count(kind, first, quoted)

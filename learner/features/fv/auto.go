@@ -19,8 +19,8 @@ func Auto() *Converter {
 	return c
 }
 
-// With up to fewNumbers numbers, their products are features, too. They matter
-// less than the numbers themselves: learning starts with these.
+// With up to fewNumbers numbers, their products are features, too. They matter less than the
+// numbers themselves: learning starts with the plain numbers.
 const fewNumbers, productWeight = 20, 0.2
 
 // fillAuto adds the features of Auto and those of binary rules. It counts
@@ -113,8 +113,8 @@ var halfLogs = func() (logs [1024]float64) {
 	return logs
 }()
 
-// frequencies sets the numbers to how many data have the features with these
-// hashes, and returns the number of data. With update, it counts the datum first.
+// frequencies sets l.numbers to the document frequencies of the features with l.hashes, and returns
+// the number of data. With update, it counts the datum first.
 func (w *WeightManager) frequencies(v *Vector, l *lookups, update bool) (data float64) {
 	if update {
 		w.mu.Lock()

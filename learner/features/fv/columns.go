@@ -58,7 +58,7 @@ func (c *Converter) fillColumns(d *datum.Datum, v *Vector, s *scratch, update bo
 	return nil
 }
 
-// stringColumn is the features of a column's strings, which start at the end of the previous one.
+// stringColumn is the features of a column's strings, which start at the end of the previous column.
 type stringColumn struct{ end, prefix int } // prefix is the length of their keys before the word
 
 // addStrings adds the words of all strings with 1 + ln n, where n is how often a word occurs in
@@ -178,7 +178,7 @@ func (v *Vector) addElements(x *columns.Cell, factor float64) {
 const (
 	categoryLength = 0.7 // the value of a single word
 	textLength     = 1.5 // the largest length of the words of a column
-	vectorLength   = 3   // of a typical vector; all vectors of a column are scaled by the same factor
+	vectorLength   = 3   // the length of a typical vector; all vectors of a column are scaled by the same factor
 
 	prior, priorValue = "prior", 0.15
 	// Constants grow to their values with the first rampData data. Otherwise the order of a few
@@ -191,7 +191,7 @@ func wordsLength(n int) float64 {
 	return min(categoryLength*math.Sqrt(math.Sqrt(float64(n))), textLength)
 }
 
-// frequent is the share of all data from which on a column has products with others.
+// A column has products with other columns if at least the share frequent of all data have it.
 const frequent = 0.25
 
 // addStandardized adds the features of numbers, times and vectors for models with weights.
@@ -296,7 +296,7 @@ func (v *Vector) addTime(x *columns.Cell) {
 	v.addToken2(1, x.Key, day, hour)
 	v.addToken2(1, x.Key, "@weekday", append(memory[:0], t.Weekday().String()...))
 	v.addToken2(1, x.Key, "@month", append(memory[:0], t.Month().String()...))
-	// Neighboring hours learn from each other through these.
+	// The sine and cosine let neighboring hours learn from each other.
 	sin, cos := math.Sincos((float64(t.Hour()) + float64(t.Minute())/60) * (2 * math.Pi / 24))
 	if sin != 0 {
 		v.add(sin, x.Key, nil, "@hour_sin")

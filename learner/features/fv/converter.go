@@ -45,14 +45,14 @@ type Converter struct {
 	plain    bool // each number has at most one feature, with the number as value
 	combined bool // plugins combine features
 
-	features int // the maximum number for a datum
+	features int // the maximum number of features of a datum
 
 	unitLength bool // the features of strings are scaled to length 1
 
 	weights WeightManager
 	numbers *standardizer  // in edition 1; nil if no rule standardizes numbers
 	columns *columns.Table // in edition 2
-	options Options        // of edition 2
+	options Options        // only used in edition 2
 
 	strings, nums, binaries *resolver
 	scratch                 sync.Pool
@@ -73,7 +73,7 @@ type stringRule struct {
 	feature plugin.StringFeature // if extract is extractPlugin
 	sample  sampleWeight
 	global  globalWeight
-	suffix  string // of the feature keys: "@space#tf/idf"
+	suffix  string // the suffix of the feature keys, such as "@space#tf/idf"
 }
 
 type numRule struct {
@@ -233,7 +233,7 @@ func (c *Converter) fillRules(d *datum.Datum, v *Vector, s *scratch, update bool
 	if v.full || v.Call.Steps(v.Len()) != nil {
 		return errTooLarge
 	}
-	// After this, nothing can become infinite but what a plugin combines.
+	// After this check, only a plugin's combinations can become infinite.
 	if err := v.checkFinite(strings); err != nil {
 		return err
 	}
@@ -288,11 +288,11 @@ type scratch struct {
 	standard  []int32 // features to standardize
 	products  products
 
-	// Edition 2.
+	// The following fields are for edition 2.
 	row           columns.Row
 	repeated      bool       // the rules get the same keys as in the last conversion
-	stringRules   []*ruleSet // of these keys
-	cells         []int      // of the features in standard
+	stringRules   []*ruleSet // the rules of the last conversion's keys
+	cells         []int      // for each feature in standard, the index of its cell
 	words         words.Splitter
 	stringColumns []stringColumn
 	singles       []feature // categories of one word

@@ -21,7 +21,7 @@ type counters struct {
 type counter struct {
 	own, sent, common float64
 	in                tables // the tables that contain the key
-	document          uint32 // the last one that was counted; 0 if unknown
+	document          uint32 // the last document that was counted; 0 if unknown
 }
 
 type tables uint8
@@ -62,12 +62,12 @@ func (t *counters) addCommon(id uint32, x float64) {
 	c.in |= inCommon
 }
 
-// prefetch loads what lookups of keys with these hashes will read, one step for
-// all of them after the other. There must be at most prefetch.Most / 2.
+// prefetch loads what lookups of keys with these hashes will read, doing each step for all keys
+// before the next. There must be at most prefetch.Most / 2 hashes.
 func (t *counters) prefetch(lines *prefetch.Lines, hashes []uint32) {
 	k := &t.keys
 	if len(k.keys) < 1<<12 {
-		return // it is in the cache anyway
+		return // a small table is in the cache anyway
 	}
 	mask := uint32(len(k.slots) - 1)
 	for _, h := range hashes {

@@ -32,14 +32,14 @@ type Options struct {
 	Columns columns.Declared
 	Remote  bool // whether the configuration is from another host, see engine.Env
 
-	// The rest only applies to edition 2.
+	// The remaining fields only apply to edition 2.
 
 	Numbers Numbers
 	// Predicts reports whether the engine predicts from what it has learned. Convert then leaves
 	// out the keys that it has never learned.
 	Predicts bool
-	// Searches reports whether the results of Convert are queries for stored rows. Those that cannot
-	// be compared with any row are then Unknown.
+	// Searches reports whether the results of Convert are queries for stored rows. Queries that
+	// cannot be compared with any row are then Unknown.
 	Searches bool
 	// Inputs reports whether the converter "auto" also sets Vector.Inputs.
 	Inputs bool

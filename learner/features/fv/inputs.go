@@ -11,12 +11,12 @@ import (
 
 // Input is the value of a column that is a number or a category, for a neural network.
 type Input struct {
-	Key  []byte // of the column
-	Hash uint64 // of the key, and for a category also of its value
+	Key  []byte // the column's key
+	Hash uint64 // the hash of the key, and for a category also of its value
 
 	IsNumber bool
 	Number   float64
-	Scale    Scale // of the column's numbers
+	Scale    Scale // the scale of the column's numbers
 }
 
 // Scale standardizes numbers.
@@ -30,9 +30,9 @@ func (s Scale) Score(x float64) float64 {
 	return (x - s.Center) / s.Unit
 }
 
-// InputHash continues a hash with some bytes. It is part of the format of models.
+// InputHash continues a hash with b. It is part of the format of models.
 func InputHash(h uint64, b []byte) uint64 {
-	const prime = 1099511628211 // of FNV
+	const prime = 1099511628211 // the FNV prime
 	for _, c := range b {
 		h = (h ^ uint64(c)) * prime
 	}
@@ -75,7 +75,7 @@ func (v *Vector) addInputs(cells []columns.Cell, s *scratch) {
 	}
 }
 
-// hashWords continues a hash with the words of a category, so that all its spellings get the same.
+// hashWords continues a hash with the words of a category, so that all its spellings get the same hash.
 func (s *scratch) hashWords(hash uint64, text []byte) (sum uint64) {
 	if words.IsLower(text) {
 		return InputHash(hash, text)

@@ -11,7 +11,7 @@ import (
 // features differ only in the values. The cache is only used by converters that
 // extract one feature from each number, with the number as its value.
 type numCache struct {
-	keys []byte // of the features, one after another
+	keys []byte // the feature keys, concatenated
 	nums []cachedNum
 }
 
@@ -19,11 +19,11 @@ type numCache struct {
 // the key of the number.
 type cachedNum struct {
 	span
-	numEnd uint32 // of the number's key
+	numEnd uint32 // the end of the number's key
 }
 
-// apply adds the features of numbers if they have the cached names, and reports
-// whether they do. repeated reports that they have those of the last call.
+// apply adds the features of numbers if they have the cached names, and reports whether they do.
+// repeated means that the names are known to be those of the last call.
 func (c *numCache) apply(nums []datum.Num, v *Vector, repeated bool) bool {
 	if len(nums) != len(c.nums) {
 		return false

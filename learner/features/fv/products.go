@@ -7,8 +7,8 @@ import "slices"
 // to use.
 type products struct {
 	factors []byte // the keys of the last factors
-	lengths []int  // of these
-	keys    []byte // of their products
+	lengths []int  // the lengths of those keys
+	keys    []byte // the keys of the factors' products
 }
 
 // keptProductKeys is the total length of the keys of products up to which they are kept.
@@ -58,7 +58,7 @@ func clamp(x float64) float64 {
 	return x
 }
 
-// has reports whether the kept keys are those of the products of some factors.
+// has reports whether the cached keys belong to the products of these factors.
 func (p *products) has(v *Vector, factors []int32) bool {
 	if len(factors) != len(p.lengths) {
 		return false
@@ -73,7 +73,7 @@ func (p *products) has(v *Vector, factors []int32) bool {
 	return true
 }
 
-// keep copies the keys of some factors and of their products, unless these are incomplete or too long.
+// keep caches the keys of the factors and of their products, unless the keys are incomplete or too long.
 func (p *products) keep(v *Vector, factors []int32, keys []byte) {
 	p.factors, p.lengths, p.keys = p.factors[:0], p.lengths[:0], p.keys[:0]
 	if v.full || len(keys) > keptProductKeys {

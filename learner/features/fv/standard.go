@@ -12,7 +12,7 @@ import (
 // standardizer replaces numbers by their distance from the mean in standard
 // deviations. It learns both from the data.
 type standardizer struct {
-	suffix  string         // of the keys of these features, after the key of the number
+	suffix  string         // follows the number's key in the key of a standardized feature
 	weights *WeightManager // counts the data
 
 	mu      sync.RWMutex                   // guards numbers
@@ -24,13 +24,13 @@ func newStandardizer(suffix string, w *WeightManager) *standardizer {
 }
 
 const (
-	// constant is the key of a feature with the value 1 in all data with standardized
-	// numbers. Linear methods need it, because the mean of these is 0.
+	// constant is the key of a feature with the value 1 in all data with standardized numbers.
+	// Linear methods need it, because standardized numbers have the mean 0.
 	constant = "constant"
 	// furthest limits standardized numbers.
 	furthest = 5
-	// usual is the share of data that must have a number for its mean to count as
-	// the normal case. Otherwise, its absence does, which is like 0.
+	// usual is the share of data that must have a number for its mean to count as the normal case.
+	// Otherwise the normal case is its absence, which counts as 0.
 	usual = 0.9
 )
 
@@ -83,8 +83,8 @@ func (z *standardizer) scale(row int, data float64) (center, unit float64, alway
 	return 0, math.Hypot(center, unit), false
 }
 
-// restore returns the key and the approximate value of the number that a feature
-// was made from. It is not ok if that is no standardized number.
+// restore returns the key and the approximate value of the number that a feature was made from. It
+// fails if the feature is not a standardized number.
 func (z *standardizer) restore(feature []byte, x float64) (key []byte, value float64, ok bool) {
 	key, ok = bytes.CutSuffix(feature, []byte(z.suffix))
 	if !ok {

@@ -17,7 +17,7 @@ type tokenCounter struct {
 	steps  uint32  // tokens that were added
 	slots  []int32 // index+1 of the token that hashes here; 0 is free
 
-	// The emulated table.
+	// The following fields emulate the original's hash table.
 	fnv          []uint64 // by token: the hash that decides its bucket
 	next         []int32  // by token: the next one in its bucket, or -1
 	heads, spare []int32  // by bucket: its first token, or -1

@@ -37,8 +37,8 @@ type Vector struct {
 	Inputs    []Input
 	inputKeys []byte
 
-	// Call is the call for which the vector is. Converters and searches end if it
-	// should. It may be nil.
+	// Call is the call that the vector belongs to, or nil. Converters and searches stop if it is
+	// canceled.
 	Call *engine.Call
 }
 
@@ -56,7 +56,7 @@ const (
 	maxKeyBytes = 1 << 29
 	maxFeatures = 1 << placeBits
 
-	defaultFeatures = 1 << 20 // for a converter
+	defaultFeatures = 1 << 20 // a converter's default limit
 	averageKey      = 64      // bytes for each feature that a converter allows
 	minKeyBytes     = 1 << 20 // also the longest key, unless more features are allowed
 )
@@ -136,7 +136,7 @@ func (v *Vector) exceeds(size int) bool {
 		size > minKeyBytes && size > maxFeatures-v.reserved
 }
 
-// limit sets the maximum number of features, and one for the length of their keys.
+// limit sets the maximum number of features, and a matching limit on the length of their keys.
 func (v *Vector) limit(features int) {
 	v.reserved = maxFeatures - features
 	v.reservedBytes = maxKeyBytes - min(max(features*averageKey, minKeyBytes), maxKeyBytes)

@@ -29,8 +29,8 @@ const (
 // are hashed before the manager is locked and weights computed after, so that it
 // is only locked for table accesses.
 type lookups struct {
-	hashes    []uint32  // of the feature keys
-	ids       []uint32  // of the feature keys in the weight manager
+	hashes    []uint32  // the hashes of the feature keys
+	ids       []uint32  // the ids of the feature keys in the weight manager
 	numbers   []float64 // by feature: document frequency or user weight
 	groupOf   []int32   // by feature: its group, or -1
 	groupKeys keyTable
@@ -43,7 +43,7 @@ type lookups struct {
 // docGroup is a BM25 group of the document.
 type docGroup struct {
 	length, average float64
-	id              uint32 // of its total length in the weight manager
+	id              uint32 // the id of the group's total length in the weight manager
 }
 
 // weigh multiplies the features by their global weights. With update, it counts
@@ -170,7 +170,7 @@ func (w *WeightManager) countFeature(id uint32) {
 	}
 }
 
-// data returns the number of documents. With another, it first counts one without
+// data returns the number of documents. If another is set, it first counts a document without
 // features.
 func (w *WeightManager) data(another bool) float64 {
 	if another {

@@ -101,7 +101,7 @@ func readMap(d *mpack.Decoder, put func(key []byte, x float64)) {
 		if d.Err() != nil {
 			return
 		}
-		if x-x == 0 { // otherwise it is a mistake of the original
+		if x-x == 0 { // skips values that are not finite, which a bug in the original produces
 			put(key, x)
 		}
 	}

@@ -16,23 +16,23 @@ import (
 type Moments struct {
 	Low, High float64 // the smallest and the largest number
 
-	ends int  // how many numbers these are: 0, 1 or 2
+	ends int  // how many numbers Low and High stand for: 0, 1 or 2
 	rest core // all other numbers
 }
 
-// core has no protection against outliers.
+// core holds plain moments, without protection against outliers.
 type core struct {
 	n, mean float64
 	squares float64 // the sum of the squared distances from the mean
 }
 
 const (
-	// limit is the largest absolute value of a number: larger ones count as this,
-	// so that no sum overflows.
+	// limit is the largest absolute value of a number: larger ones are clamped, so that no sum
+	// overflows.
 	limit = 1e140
-	// A number counts as at most far deviations from the mean of at least several
-	// others, and one that has been seen only once does not count if it is farther
-	// away than veryFar.
+	// A number is clamped to far deviations from the mean, once there are at least several other
+	// numbers. A number that has been seen only once is ignored if it is more than veryFar
+	// deviations away.
 	far, veryFar, several = 10, 100, 10
 )
 
@@ -86,7 +86,7 @@ func merge(a, b core) core {
 	return core{n, a.mean + off*(b.n/n), a.squares + b.squares + off*off*(a.n*(b.n/n))}
 }
 
-// add adds a number, or a closer one if it is an outlier.
+// add adds a number, which it clamps if it is an outlier.
 func (c *core) add(x float64) {
 	if d := far * c.deviation(); c.n >= several && d > 0 {
 		x = min(max(x, c.mean-d), c.mean+d)

@@ -8,11 +8,11 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 )
 
-// Searches cannot be interrupted. Most end soon. Others are repeated with the full limit
-// as part of a long call, which does not delay short ones.
+// Searches cannot be interrupted. Most end soon. The others are retried with the full limit as part
+// of a long call, which does not delay short ones.
 const (
 	shortLimit = 5 * time.Millisecond
-	precision  = 2 * time.Millisecond // of limits
+	precision  = 2 * time.Millisecond // the precision of the time limits
 )
 
 func init() {

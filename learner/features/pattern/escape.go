@@ -163,7 +163,7 @@ func (t *translator) character() (rune, error) {
 	return c, nil
 }
 
-// digits reads up to n digits; none are 0.
+// digits reads a number of up to n digits. It returns 0 if there are none.
 func (t *translator) digits(base, n int) rune {
 	size := 0
 	for size < n && t.i+size < len(t.in) {

@@ -28,9 +28,9 @@ type Regexp struct {
 	t     translation
 	limit time.Duration // for searching one text
 
-	linear  *regexp.Regexp // nil if Go's engine cannot do it
-	later   *regexp.Regexp // the same after one character of context
-	atStart *regexp.Regexp // the same at the start of the text only
+	linear  *regexp.Regexp // nil if Go's engine does not support the expression
+	later   *regexp.Regexp // linear, preceded by one character of context
+	atStart *regexp.Regexp // linear, anchored at the start of the text
 
 	backtracking, backtrackingAtStart *backtracker // nil if they are never needed
 }
@@ -98,9 +98,8 @@ func (r *Regexp) explain(err error, call *engine.Call) error {
 	return r.errTimeout()
 }
 
-// MatchStart reports whether the expression matches at the start of the text.
-// It fails only if it takes too long, or if the call for which it is should end. There
-// may be no call.
+// MatchStart reports whether the expression matches at the start of the text. It fails only if it
+// takes too long, or if call, which may be nil, should end.
 func (r *Regexp) MatchStart(text []byte, call *engine.Call) (bool, error) {
 	if r.suits(text) {
 		return r.atStart.Match(text), nil
@@ -128,16 +127,16 @@ func (r *Regexp) SearchWhole(text []byte) Search {
 
 // Search finds matches in one text.
 type Search struct {
-	Call *engine.Call // for which the search is; may be nil
+	Call *engine.Call // the call that the search belongs to; may be nil
 
 	re     *Regexp
 	text   []byte
 	linear bool
 	whole  bool // without groups
 
-	// For the engine that backtracks.
+	// The following fields are for the backtracking engine.
 	runes   []rune
-	offsets []int // of the runes in the text, and its length
+	offsets []int // the offset of each rune in the text, followed by the text's length
 
 	started time.Time
 	finds   int

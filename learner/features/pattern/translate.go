@@ -16,8 +16,8 @@ type translation struct {
 	groups               int
 
 	backtracks bool // not supported by Go's engine
-	atEnd      bool // "$" and \Z mean more to Go's engine if the text ends in a newline
-	boundary   bool // \b means more to it if the text is not ASCII
+	atEnd      bool // has "$" or \Z, which Go's engine matches differently if the text ends in a newline
+	boundary   bool // has \b, which Go's engine matches differently if the text is not ASCII
 	context    bool // a match depends on what precedes it
 }
 

@@ -7,7 +7,7 @@ type Script uint8
 const (
 	WithSpaces    Script = iota // any script with spaces between words
 	WithoutSpaces               // Chinese, Japanese, Thai, Lao, Khmer, Burmese
-	Punctuation                 // of these scripts
+	Punctuation                 // the punctuation of scripts without spaces
 )
 
 // ScriptOf returns the kind of script by blocks of Unicode.

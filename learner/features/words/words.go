@@ -14,7 +14,7 @@ import (
 
 // Sink receives words.
 type Sink interface {
-	// Word receives the next word. If it is no part of the text, it is only valid during the call.
+	// Word receives the next word. If it is not part of the text, it is only valid during the call.
 	Word(word []byte, inText bool)
 	// Full reports whether the rest of the text can be left out.
 	Full() bool
@@ -41,7 +41,7 @@ const (
 	maxPiece    = 4096 // bytes that are normalized at once, which can make them 11 times as many
 )
 
-// Split passes the words of a text to a sink. One without words, such as "?!", is a word itself.
+// Split passes the words of a text to a sink. A text without words, such as "?!", is a word itself.
 func (w *Splitter) Split(text []byte, to Sink) {
 	w.sink, w.found = to, false
 	for rest := text; len(rest) > 0 && !to.Full(); {
@@ -162,8 +162,8 @@ func (w *Splitter) fold(text []byte) []byte {
 type class uint8
 
 const (
-	letter    class = iota // or digit: part of a word
-	ideograph              // of a script without spaces: a word alone, and with its neighbor
+	letter    class = iota // a letter or a digit: part of a word
+	ideograph              // in a script without spaces: a word by itself, and paired with its neighbor
 	emoji                  // a word alone
 	joiner                 // separates words, and is part of a compound
 	stop                   // like joiner, but not at the ends of a compound

@@ -7,8 +7,8 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// With more than fewLabels, probabilities below sparseFloor, which begins at 0.7 %, count as 0. The cost of an answer then
-// hardly grows with the number of labels.
+// With more than fewLabels labels, the probabilities below the bin sparseFloor, which begins at 0.7
+// %, count as 0. The cost of an answer then hardly grows with the number of labels.
 const (
 	fewLabels   = 4
 	sparseFloor = evenBin - 5*binsPerUnit
@@ -19,10 +19,10 @@ const lightest, heaviest = 1e-15, 1e15
 
 // Answer is what Thresholds keeps of a classifier's answer to an example.
 type Answer struct {
-	label  []byte // the right one
-	bin    int    // of its probability
+	label  []byte // the correct label
+	bin    int    // the bin of the correct label's probability
 	weight float32
-	floor  int    // as in a tally
+	floor  int    // see tally.floor
 	others []miss // the wrong labels that are not in bin 0
 }
 

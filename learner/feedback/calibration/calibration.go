@@ -76,8 +76,8 @@ func (m Model) unpackRecord(r *mpack.Reader, from engine.Source) (commit func(),
 // Refuse is the handler of get_thresholds and estimate_quantiles for a model without a record.
 func Refuse(*engine.Call) error { return outcome.NotCalibrated }
 
-// OutgrownBy reports whether a model with some examples learns more in one call. The answers that it has given before that call
-// then say little about it. So those that it gives while it learns count instead.
+// OutgrownBy reports whether one call has more examples than the model has learned so far. Its earlier answers then say
+// little about the resulting model, so the answers that it gives while learning count instead.
 func OutgrownBy(call, examples uint64) bool { return call > examples }
 
 // trailing has the methods of a mixable that are the same for both records.

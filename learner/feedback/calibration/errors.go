@@ -30,7 +30,7 @@ type Errors struct {
 	pairs []Pair // the oldest first
 	own   int    // how many of the last pairs have arrived since the last MIX
 
-	sent   bool // whether the result for a diff is awaited
+	sent   bool // whether a diff has been sent and its MIX result is pending
 	unsent int  // how many pairs have arrived since that diff
 
 	// index is nil unless a recent query has needed it, so that learning alone does not pay for it.
@@ -41,7 +41,7 @@ type Errors struct {
 // index has the pairs in the order of their estimates. Among equal ones, the oldest is first.
 type index struct {
 	pairs     []Pair
-	negatives int // of the targets
+	negatives int // how many targets are negative
 
 	unused atomic.Int64 // how many pairs have arrived since the last query
 }

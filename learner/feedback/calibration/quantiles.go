@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// The quantiles of an estimate come from the errors of the fifth of the pairs with the nearest estimates, within these limits.
+	// The quantiles of an estimate come from the errors of the 20 % of the pairs with the nearest estimates, within these limits.
 	fewestNeighbors, neighbors = 60, 200
 	// fewestPairs puts two errors on each side of the 90 % range.
 	fewestPairs = 40
@@ -21,7 +21,7 @@ const (
 	maxLevels = 100
 )
 
-// CheckLevels returns an error unless estimate_quantiles accepts some levels.
+// CheckLevels returns an error unless estimate_quantiles accepts the levels.
 func CheckLevels(levels []float64) error {
 	if err := checkCount(len(levels)); err != nil {
 		return err
@@ -66,7 +66,7 @@ func (e *Errors) Check() error {
 		outcome.TooFewErrors, len(e.pairs), fewestPairs)
 }
 
-// AppendQuantiles appends a list with the quantiles of an estimate's target at some levels. Check must have succeeded.
+// AppendQuantiles appends a list with the quantiles of an estimate's target at the given levels. Check must have succeeded.
 func (e *Errors) AppendQuantiles(b []byte, estimate float64, levels []float64) []byte {
 	var memory [neighbors]float64
 	s := e.spread(estimate, memory[:0])
@@ -81,14 +81,14 @@ func (e *Errors) AppendQuantiles(b []byte, estimate float64, levels []float64) [
 type spread struct {
 	estimate    float64
 	errors      []float64 // ascending
-	nonNegative bool      // whether all recent targets are
+	nonNegative bool      // whether all recent targets are at least 0
 }
 
 func (e *Errors) spread(estimate float64, memory []float64) spread {
 	x := e.sorted()
 	n := min(max(len(x.pairs)/5, fewestNeighbors), neighbors, len(x.pairs))
 
-	// Of many pairs with the same estimate, this takes the latest.
+	// Of many pairs with the same estimate, take the latest.
 	below, upTo := x.below(estimate), x.upTo(estimate)
 	first := max((below+upTo-n)/2, upTo-n)
 	first = min(max(first, 0), len(x.pairs)-n)
@@ -122,10 +122,10 @@ type Range struct {
 	Known     bool
 }
 
-// Contains reports whether the range is known, and has a target.
+// Contains reports whether the range is known, and contains the target.
 func (r Range) Contains(target float64) bool { return r.Known && r.Low <= target && target <= r.High }
 
-// Range returns that of an estimate, if there are enough pairs.
+// Range returns the range of an estimate, if there are enough pairs.
 func (e *Errors) Range(estimate float64) Range {
 	if len(e.pairs) < fewestPairs {
 		return Range{}
@@ -138,7 +138,7 @@ func (e *Errors) Range(estimate float64) Range {
 // sample limits the ranges for the evaluation, because a range costs more than an estimate. It is safe for concurrent use.
 type sample struct {
 	asked   atomic.Uint64
-	granted atomic.Uint64 // the count of asked up to which the latest second allows ranges
+	granted atomic.Uint64 // ranges are allowed in the current second until asked reaches this count
 	second  atomic.Int64
 }
 
@@ -147,7 +147,7 @@ func (s *sample) allows(now func() time.Time) bool {
 	const (
 		first      = 1000
 		perSecond  = 256
-		clockEvery = 16 // calls
+		clockEvery = 16 // the number of calls between readings of the clock
 	)
 	n := s.asked.Add(1)
 	if n <= max(first, s.granted.Load()) {
@@ -170,8 +170,8 @@ func (e *Errors) SampledRange(estimate float64, now func() time.Time) Range {
 	return e.Range(estimate)
 }
 
-// Test adds the pairs of a test, and checks each against the range that it had before. If they are enough, they replace the
-// others: rows that are learned in random order have smaller errors than later rows do.
+// Test adds the pairs of a test, and checks each against the range that it had before. If there are enough,
+// they replace the older pairs: rows that are learned in random order have smaller errors than later rows do.
 func (e *Errors) Test(pairs []engine.Pair) (c engine.Coverage) {
 	if len(pairs) >= neighbors {
 		e.Clear()

@@ -7,13 +7,13 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// Threshold describes the examples for which a label had at least some probability.
+// Threshold describes the examples for which a label had at least a given probability.
 type Threshold struct {
 	Probability float64 `json:"probability"`
-	Share       float64 `json:"share"`     // of all examples
-	Precision   float64 `json:"precision"` // the share of these that had the label
-	Recall      float64 `json:"recall"`    // their share of all that had it
-	Examples    float64 `json:"examples"`  // how many they are; earlier ones count less
+	Share       float64 `json:"share"`     // their share of all examples
+	Precision   float64 `json:"precision"` // the share of them that had the label
+	Recall      float64 `json:"recall"`    // their share of all examples that had the label
+	Examples    float64 `json:"examples"`  // their number; older examples count less
 }
 
 // Table is the result of get_thresholds. It begins with the probability 0, and ends with the highest one that examples reach.
@@ -75,8 +75,8 @@ func (t Table) Append(b []byte) []byte {
 	return b
 }
 
-// MergeTables appends the thresholds of a cluster, given the results of its servers. These have the same answers, apart from those
-// since the last MIX. So the counts are averaged instead of added.
+// MergeTables appends the thresholds of a cluster, given the results of its servers. The servers have the
+// same answers, apart from those since the last MIX. So the counts are averaged instead of added.
 func MergeTables(out []byte, results [][]byte) ([]byte, error) {
 	if len(results) == 1 {
 		return append(out, results[0]...), nil
@@ -126,7 +126,7 @@ func readTable(d *mpack.Decoder) (t tally) {
 // Ranking counts all answers of a test for one label. The zero value is empty.
 type Ranking struct{ all tally }
 
-// Add counts an example to which the model has given the label with some probability.
+// Add counts an example to which the model has given the label with the given probability.
 func (r *Ranking) Add(probability float64, hasLabel bool) {
 	r.all.answers++
 	r.all.weight++

@@ -15,7 +15,7 @@ const (
 	evenBin     = 51 // begins at the probability 0.5
 )
 
-// binOf returns the bin of some log odds.
+// binOf returns the bin of the log odds.
 func binOf(logOdds float64) int {
 	place := logOdds*binsPerUnit + evenBin
 	if !(place > 0) { // also NaN
@@ -32,7 +32,7 @@ func lowestIn(bin int) float64 {
 	return 1 / (1 + math.Exp(float64(evenBin-bin)/binsPerUnit))
 }
 
-// These bound the memory. A label takes less than 1 KB besides its name.
+// These limits bound the memory. A label takes less than 1 KB besides its name.
 const (
 	maxLabels = 1000
 	maxName   = 1000
@@ -51,7 +51,7 @@ const largestSum = 1e30
 // tally counts answers by the probability that they gave to each label. The zero value is empty.
 type tally struct {
 	answers float64
-	weight  float64 // of all answers
+	weight  float64 // the total weight of all answers
 	floor   int     // the bins between 0 and this one are incomplete, and count as bin 0
 	labels  map[string]*histogram
 }

@@ -8,9 +8,9 @@ import (
 // Thresholds has the recent answers of a classifier. The zero value is empty.
 type Thresholds struct {
 	trailing
-	common tally  // what all servers have
+	common tally  // the answers that all servers have
 	own    tally  // the answers since the last MIX
-	unsent *tally // those since the last diff; nil unless its result is awaited
+	unsent *tally // the answers since the last diff; nil unless its MIX result is pending
 }
 
 // fadeEvery is the number of answers after which a tally is cut back to its window.
@@ -48,7 +48,7 @@ func (t *Thresholds) Table(label string) Table {
 	return all.table(label)
 }
 
-// AveragePrecisions returns those of the labels that recent examples have.
+// AveragePrecisions returns the average precisions of the labels that recent examples have.
 func (t *Thresholds) AveragePrecisions() map[string]float64 {
 	all := joined(&t.common, &t.own)
 	byLabel := map[string]float64{}
@@ -60,7 +60,7 @@ func (t *Thresholds) AveragePrecisions() map[string]float64 {
 	return byLabel
 }
 
-// Delete forgets a label. Its examples still count as those of other labels.
+// Delete forgets a label. Its examples still count as negative examples of the other labels.
 func (t *Thresholds) Delete(label []byte) {
 	delete(t.common.labels, string(label))
 	delete(t.own.labels, string(label))

@@ -17,7 +17,7 @@ import (
 // Examples with further labels count only in the sums.
 const (
 	maxLabels     = 1 << 13
-	maxLabelBytes = 1 << 20 // of all names
+	maxLabelBytes = 1 << 20 // the total size of all label names
 )
 
 const recentLabels = 64
@@ -25,9 +25,9 @@ const recentLabels = 64
 // Answers evaluates a classifier. Its sums are the right answers and the losses.
 type Answers struct {
 	progress
-	names     []string // of the labels by number
+	names     []string // the label names, by number
 	numbers   map[string]uint32
-	recent    [recentLabels]uint32 // numbers that are found faster than in the map
+	recent    [recentLabels]uint32 // a cache of label numbers that is faster than the map
 	nameBytes int
 	counts    []counts
 	confused  *matrix // only mistakes
@@ -35,16 +35,16 @@ type Answers struct {
 
 	history      history
 	shifts       uint64
-	appendCounts func([]byte) []byte // may be nil
+	appendCounts func([]byte) []byte // appends the model's result of get_labels; may be nil
 
 	// Thresholds has the average precisions. It may be nil.
 	Thresholds *calibration.Thresholds
 }
 
-// counts are how often a label was right, was the answer, and both.
+// counts are how often a label was the correct one, how often it was the answer, and how often it was both.
 type counts struct{ examples, answers, right uint64 }
 
-// noLabel is the number of labels that are not kept, and of missing answers.
+// noLabel is the label number for labels that are not kept, and for missing answers.
 const noLabel = ^uint32(0)
 
 type verdict struct {
@@ -56,7 +56,7 @@ type verdict struct {
 	weight          int32 // the size of its stratum
 	untrained       bool  // whether neither the model nor the baselines had an answer
 	guessed         bool  // whether the baselines had answers
-	usual, previous bool  // whether these were right
+	usual, previous bool  // whether each baseline was right
 }
 
 // Answer is a classifier's answer to an example, compared with the right label.
@@ -64,7 +64,7 @@ type Answer struct {
 	Label string  // empty if there was none
 	None  bool    // there was no label to choose from
 	Right bool    // whether Label is the right one
-	Loss  float64 // see the function of this name
+	Loss  float64 // the log loss; see the function Loss
 }
 
 // NewAnswers returns an empty evaluation.
@@ -83,7 +83,7 @@ func (a *Answers) Clear() {
 	}
 }
 
-// Restart forgets the latest answers, which are those of a model that has been replaced. The totals stay.
+// Restart forgets the latest answers, which came from a model that has been replaced. The totals stay.
 func (a *Answers) Restart() {
 	if a != nil {
 		a.latest = latest[verdict]{}
@@ -126,7 +126,7 @@ func (a *Answers) Learned(b *Batch, label []byte) {
 	recorded, watched := b.advance()
 	if recorded != nil {
 		x := recorded.answer
-		if x.None { // it counts as a uniform guess, or a first call would have a perfect loss
+		if x.None { // count it as a uniform guess, or a first call would have a perfect loss
 			x.Loss = math.Log(float64(max(len(a.names), 1)))
 		}
 		a.record(recorded.label, x, b.guess, recorded.size, a.arrive(b))
@@ -137,7 +137,7 @@ func (a *Answers) Learned(b *Batch, label []byte) {
 	a.follow(label)
 }
 
-// record counts one example of a stratum of some size.
+// record counts one example of a stratum of size weight.
 func (a *Answers) record(label []byte, x Answer, guess Guess, weight int, at time.Time) {
 	truth := code(label)
 	v := verdict{
@@ -155,7 +155,7 @@ func (a *Answers) record(label []byte, x Answer, guess Guess, weight int, at tim
 	a.add(v.sums())
 }
 
-// watch looks for a drift, given the answer for a stratum of some size.
+// watch looks for a drift, given the answer for a stratum of size weight.
 func (a *Answers) watch(x Answer, weight int) {
 	badness := 1.0
 	if x.Right {

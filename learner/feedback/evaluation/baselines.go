@@ -10,11 +10,11 @@ import (
 const (
 	byModel    = iota
 	byUsual    // always answers the most frequent label, or the mean target
-	byPrevious // repeats the previous example's label or target
+	byPrevious // predicts the previous example's label or target
 	predictors
 )
 
-// baselines compares a model with the trivial predictors, and says on how many answers its metrics rest.
+// baselines compares a model with the trivial predictors, and counts the answers on which its metrics are based.
 type baselines struct {
 	// compared counts the examples that all predictors have answered. For each predictor, first and second have
 	// the same terms as in the type sums, but only for these examples, so that their means are comparable.
@@ -26,13 +26,13 @@ type baselines struct {
 	answered, unanswered float64
 	weights              float64
 
-	coverage coverage // of a regression
+	coverage coverage // only set for a regression
 
 	// A bandit sets only this field.
 	pulls pullSums
 }
 
-// coverage counts the 90 % ranges that were checked, and those that had the target.
+// coverage counts the 90 % ranges that were checked, and those that contained the target.
 type coverage struct{ ranges, right float64 }
 
 // count counts an example. weight is the size of its stratum.

@@ -12,11 +12,11 @@ import (
 type Evaluation[H any] interface {
 	// Plan begins a batch of n examples, and chooses those that the model has to answer (shared lock).
 	Plan(b *Batch, n int)
-	// Learned gives the baselines an example that the model has learned, and records the next answer of its
-	// batch, which may be nil. So a refused call counts only as far as it was learned. A replay does not
-	// call it: the warnings were logged before.
+	// Learned gives the baselines an example that the model has learned, and records the next
+	// answer of its batch, which may be nil. So a refused call counts only as far as it was
+	// learned. A replay does not call Learned, because the warnings have been logged already.
 	Learned(b *Batch, head H)
-	// SetPrevious sets what the client has sent last, if that was not learned last.
+	// SetPrevious sets the label or target that the client sent last, if examples were learned in another order.
 	SetPrevious(head H)
 }
 
@@ -29,7 +29,8 @@ type Evaluation[H any] interface {
 //  2. Ask lets the model answer one example of each. Nothing is recorded yet, so a shared lock suffices.
 //  3. Evaluation.Learned is called for each learned example, and records the answer of its stratum.
 type Batch struct {
-	// Notes has the answers for the model's own record of them, in its encoding. The model appends them in the second phase.
+	// Notes holds the answers for the model's calibration record, in that record's encoding. The model appends them in the second
+	// phase.
 	Notes []byte
 
 	sampler *sampler
@@ -84,8 +85,8 @@ func (b *Batch) Ask(answer func(example int) error) error {
 	return nil
 }
 
-// advance returns the stratum of the next example to record, or nil if that has no answer. At the end of each
-// stratum, it also returns one for the drift detector, which must see each answer only about once.
+// advance returns the stratum of the next example to record, or nil if the stratum has no answer. At the end of each
+// stratum, it also returns a stratum for the drift detector, which must see each answer only about once.
 func (b *Batch) advance() (recorded, watched *stratum) {
 	if b == nil || b.next == len(b.strata) {
 		return nil, nil
@@ -120,7 +121,7 @@ func Batched(call *engine.Call, b *Batch) bool {
 		return false
 	}
 
-	// A live call with a batch journals a number. A replay reads it, and fails to if the call had no batch.
+	// A live call with a batch journals a number. A replay reads it, which fails if the call had no batch.
 	_, err := call.Number(func() (uint64, error) { return 1, nil })
 	return err == nil
 }

@@ -2,8 +2,7 @@ package evaluation
 
 import "time"
 
-// Budget limits the time for predictions that are only made to evaluate them to
-// about 5 %.
+// Budget limits the predictions that are made only for the evaluation to about 5 % of the time.
 type Budget struct{ free time.Time }
 
 // pause is how long the pause after a prediction is, compared with the
@@ -22,5 +21,5 @@ func (b *Budget) Run(now func() time.Time, predict func()) bool {
 	return true
 }
 
-// charge begins the pause after some predictions.
+// charge begins the pause after predictions that ran from start to end.
 func (b *Budget) charge(start, end time.Time) { b.free = end.Add(pause * end.Sub(start)) }

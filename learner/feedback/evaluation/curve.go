@@ -17,8 +17,8 @@ type curve struct {
 	read   *reading
 }
 
-// reading is when the last point was read first with its current examples. Until
-// there are more, reading it again returns the same.
+// reading records when the last point was first read with its current examples. Until more examples
+// arrive, later reads return the same time.
 type reading struct {
 	mu       sync.Mutex
 	examples uint64
@@ -81,7 +81,7 @@ func (c *curve) list(end func() time.Time) []point {
 	return list
 }
 
-// when returns the earliest known time by which all but some of the latest examples had arrived.
+// when returns the earliest known time by which all examples had arrived, except for the given number of latest ones.
 func (c *curve) when(latest uint64, now time.Time) time.Time {
 	for _, p := range slices.Backward(c.points) {
 		if p.until != 0 {

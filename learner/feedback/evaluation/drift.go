@@ -8,7 +8,7 @@ import "math"
 // means that differ too much for chance, and otherwise drops the older part. The
 // window is stored as an exponential histogram.
 type detector struct {
-	fresh  stats     // of numbers that are in no part yet
+	fresh  stats     // the numbers that are in no part yet
 	levels [][]stats // level i has stats of block<<i numbers each, the oldest first
 	blocks int       // number of blocks so far
 }
@@ -22,11 +22,11 @@ const (
 
 // change is a change of the mean.
 type change struct {
-	before, after    float64 // means
-	examples, latest int     // of which they are the means
+	before, after    float64 // the means before and after the change
+	examples, latest int     // how many numbers before and after are the means of
 }
 
-// stats are the number of several numbers, their sum and that of their squares.
+// stats are the count, the sum and the sum of squares of some numbers.
 type stats struct{ n, sum, squares float64 }
 
 func (s stats) plus(o stats) stats { return stats{s.n + o.n, s.sum + o.sum, s.squares + o.squares} }
@@ -106,7 +106,7 @@ type scale struct {
 
 const scaling = 64 // numbers from which the size is learned
 
-// of returns -1 if the size is not known yet.
+// of maps x to the range from 0 to 1. It returns -1 if the size is not known yet.
 func (s *scale) of(x float64) float64 {
 	switch {
 	case s.n < scaling:

@@ -29,13 +29,13 @@ func (g Guess) Append(b []byte) []byte {
 	return mpack.AppendFloat64(mpack.AppendFloat64(mpack.AppendArrayHeader(b, 2), g.usual), g.previous)
 }
 
-// Prediction is what a classifier or regression keeps until the label arrives. Its fields are stored as
-// successive objects. Releases before 1.5.0 write only the first, and all ignore those that they do not know.
+// Prediction is what a classifier or regression keeps until the label arrives. Its fields are stored as successive
+// objects. Releases before 1.5.0 write only the first, and all releases ignore the fields that they do not know.
 type Prediction struct {
 	Answer []byte // the encoded scores or estimate
 	Guess  Guess
-	Extra  []byte            // a raw whose meaning depends on the method; it may be missing
-	Range  calibration.Range // of a regression, as two numbers; missing if it is unknown
+	Extra  []byte            // a MessagePack raw whose meaning depends on the method; it may be missing
+	Range  calibration.Range // a regression's range, as two numbers; missing if it is unknown
 }
 
 // ReadPrediction decodes the answer of a waiting entry. Fields that it lacks are zero.

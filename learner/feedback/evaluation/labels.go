@@ -16,8 +16,8 @@ type history struct {
 	shares   shares
 }
 
-// CountsFrom sets the function that appends the model's result of get_labels. The history of the labels
-// starts from that, so it includes what the model has learned before a restart.
+// CountsFrom sets the function that appends the model's result of get_labels. The history of the
+// labels starts from those counts, so it includes what the model has learned before a restart.
 func (a *Answers) CountsFrom(appendCounts func([]byte) []byte) { a.appendCounts = appendCounts }
 
 // Guess returns what the baselines answer now (shared lock).
@@ -74,7 +74,7 @@ func (a *Answers) recall() {
 	a.history.shares.fade()
 }
 
-// count adds examples of the label with a number and a code.
+// count adds examples of the label with the given number and code.
 func (h *history) count(number uint32, code float64, examples uint64) {
 	for int(number) >= len(h.examples) {
 		h.examples = append(h.examples, 0)

@@ -5,10 +5,10 @@ import (
 	"time"
 )
 
-// latest keeps the latest values, up to many.
+// latest keeps the latest values, at most as many as the long window has.
 type latest[T any] struct {
 	list   []T
-	oldest int // once the list is full
+	oldest int // the index of the oldest value, once the list is full
 
 	// times has for each value how long after origin it has arrived, unless the values have no times. These
 	// differences come from the monotonic clock, so setting the system's clock changes no age.
@@ -16,7 +16,7 @@ type latest[T any] struct {
 	origin time.Time
 }
 
-// add adds a value with its time of arrival. That is zero either for all values or for none.
+// add adds a value with its time of arrival. The time is zero either for all values or for none.
 func (l *latest[T]) add(x T, at time.Time) {
 	if len(l.list) == 0 {
 		l.origin = at

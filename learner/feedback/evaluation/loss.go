@@ -6,8 +6,8 @@ import (
 	"github.com/jubatus/jubatus-go/learner/kernels/fastexp"
 )
 
-// maxLoss limits the loss of one example. A probability whose logarithm is
-// smaller than -maxLoss is hardly a positive float64.
+// maxLoss limits the loss of one example. A probability whose logarithm is smaller than -maxLoss is
+// close to underflowing a float64.
 const maxLoss = 700
 
 // Judge compares the scores of all labels with the right label, which has the
@@ -38,10 +38,10 @@ func Best(scores []float64) int {
 	return best
 }
 
-// Loss returns the log loss of an answer: -ln p, where p is the softmax of the
-// right label's score, e^score / Σ e^scores. top is the highest of the scores, and
-// own that of the right label. If it is not known, so that it has no score, own
-// must be 0. The loss is at most 700, also if a score is not a number.
+// Loss returns the log loss of an answer: -ln p, where p is the softmax of the right label's score,
+// e^score / Σ e^scores. top is the highest of the scores, and own is the right label's score. If
+// that label is not known, and so has no score, own must be 0. The loss is at most 700, also if a
+// score is not a number.
 func Loss(scores []float64, top, own float64, known bool) float64 {
 	sum := 0.0
 	if !known {

@@ -2,13 +2,13 @@ package evaluation
 
 // matrix counts pairs of a label and the answer, by their numbers.
 type matrix struct {
-	first [side * side]uint64 // of the first labels, which is faster
+	first [side * side]uint64 // counts for the labels with the lowest numbers; faster than the map
 	rest  map[[2]uint32]uint64
 }
 
 const (
 	side     = 32
-	maxPairs = 1 << 14 // in rest
+	maxPairs = 1 << 14 // the most pairs in rest
 )
 
 func newMatrix() *matrix { return &matrix{rest: map[[2]uint32]uint64{}} }

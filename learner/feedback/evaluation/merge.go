@@ -9,11 +9,11 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/wire/optional"
 )
 
-// Merge appends what several servers have evaluated together. The responses are
-// those of get_evaluation of the same service. The baselines are those of the servers that report them.
+// Merge appends the combined evaluation of several servers, given their responses to get_evaluation
+// of one service. The baselines come from the servers that report them.
 //
-// The windows have the latest examples of all servers if the calls had the params of optional.AskForLatest. Otherwise, they
-// are the sums of the servers' windows.
+// The windows have the latest examples of all servers if the calls had the params of
+// optional.AskForLatest. Otherwise, they are the sums of the servers' windows.
 func Merge(out []byte, responses [][]byte) ([]byte, error) {
 	results, lists := make([][]byte, len(responses)), make([][]byte, len(responses))
 	for i, response := range responses {
@@ -68,7 +68,7 @@ func (r *result) add(next *result) {
 	r.mistakes = append(r.mistakes, next.mistakes...)
 }
 
-// finish orders what has been added by time and merges what is too much.
+// finish sorts the added entries by time, and reduces them to the limits of a result.
 func (r *result) finish() {
 	for _, p := range []*part{&r.total, &r.few, &r.many} {
 		p.merge()
@@ -88,7 +88,7 @@ func (p *part) add(next *part) {
 	p.confusion = append(p.confusion, next.confusion...)
 }
 
-// merge adds up what belongs to the same labels.
+// merge adds up the entries that belong to the same labels.
 func (p *part) merge() {
 	labels, pairs := map[string]counts{}, map[[2]string]uint64{}
 	for _, l := range p.labels {
@@ -161,7 +161,7 @@ func (k kind) readOptional(d *mpack.Decoder, p *part, present bool) {
 	}
 }
 
-// readPart also adds the average precisions of the labels to a map.
+// readPart reads a part into p, and adds the average precisions of its labels to precisions.
 func (k kind) readPart(d *mpack.Decoder, p *part, precisions map[string]float64) {
 	p.examples = d.Uint64()
 	if k != answers {

@@ -13,12 +13,12 @@ import (
 // Limits of what is kept of a mistake.
 const (
 	maxMistakes     = 20
-	mistakePause    = time.Second // between two that are kept, once there are enough
+	mistakePause    = time.Second // the least time between two kept mistakes, once there are enough
 	mistakeFeatures = 12
 )
 
-// mistakes keeps the latest mistakes. Explaining them takes time, so that it
-// leaves out some if there are many. Those of a batch are added while the model is only locked for reading.
+// mistakes keeps the latest mistakes. Explaining them takes time, so some are left out if there are
+// many. The mistakes of a batch are added while the model is only locked for reading.
 type mistakes struct {
 	mu   sync.Mutex
 	list []mistake // the oldest first
@@ -29,7 +29,7 @@ type mistakes struct {
 // mistake is a mistake as get_evaluation returns it.
 type mistake struct {
 	at      float64 // Unix seconds
-	encoded []byte  // with the time
+	encoded []byte  // the encoded mistake, including its time
 }
 
 // due reports whether a mistake should be explained and added.

@@ -73,7 +73,7 @@ func (s sums) mean(sum float64) float64 {
 
 // progress is what all kinds of evaluations have in common.
 type progress struct {
-	// These stay when the evaluation is cleared.
+	// The following fields are kept when the evaluation is cleared.
 	now       func() time.Time
 	log       *slog.Logger                      // may be nil
 	predicted func(label string, value float64) // engine.Env.Predicted; may be nil
@@ -145,7 +145,7 @@ func (p *progress) detect(badness float64) *change {
 	return change
 }
 
-// warn logs a drift within some of the latest examples, but not more often than once a second.
+// warn logs a drift that happened within the given number of latest examples, at most once a second.
 func (p *progress) warn(latest int, format string, metrics ...any) {
 	at := p.now()
 	if at.Sub(p.warned).Abs() < time.Second {
@@ -192,7 +192,7 @@ func (k kind) handler(on bool, e reporter) engine.Handler {
 		call.Acquire()
 		r := e.report()
 		r.extended = optional.Wanted(call.Args, 0)
-		if r.thresholds != nil && optional.WantsAveragePrecision(call.Args) { // with many labels, they take longer than the rest
+		if r.thresholds != nil && optional.WantsAveragePrecision(call.Args) { // with many labels, average precisions take longer than the rest
 			r.precisions = r.thresholds.AveragePrecisions()
 		}
 		call.Out = e.respond(call.Out, call.Args, k.append(nil, r), e.appendLatest)

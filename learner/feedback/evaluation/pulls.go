@@ -6,9 +6,9 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// This file adds up a bandit's rewards by who has chosen the arm, and compares them with those of a random choice.
+// This file adds up a bandit's rewards by the origin of the pull, and compares them with the rewards of a random choice.
 
-// Origin says who has chosen the arm of a pull.
+// Origin is who chose the arm of a pull: the bandit or a client's log.
 type Origin uint8
 
 // The origins of pulls.
@@ -78,7 +78,7 @@ func (s *pullSums) add(o pullSums) {
 	s.variance += o.variance
 }
 
-// append appends a map with the numbers of pulls. It has a mean only if that rests on some pulls.
+// append appends a map with the numbers of pulls. A mean is included only if it has at least one pull.
 func (s *pullSums) append(out []byte) []byte {
 	var entries []byte
 	size := 0

@@ -21,7 +21,7 @@ func (r *Rankings) Clear() {
 	r.Restart()
 }
 
-// Restart forgets the latest rankings, which are those of a model that has been replaced. The totals stay.
+// Restart forgets the latest rankings, which came from a model that has been replaced. The totals stay.
 func (r *Rankings) Restart() { r.latest = latest[sums]{} }
 
 // Add records the nDCG of both rankings for one update.
@@ -44,7 +44,7 @@ func (r *Rankings) Append(b []byte) []byte {
 	return appendRankings(b, &result{total: part{sums: r.total}, few: r.last(few), many: r.last(many), curve: r.points()})
 }
 
-// Respond is like Append for a call with some arguments, which may ask for what Merge needs.
+// Respond is like Append, but also appends what Merge needs if the call's arguments ask for it.
 func (r *Rankings) Respond(b []byte, args mpack.Reader) []byte {
 	return r.respond(b, args, r.Append(nil), r.appendLatest)
 }
@@ -105,8 +105,8 @@ func readGains(d *mpack.Decoder) sums {
 	return sums{examples: n, first: d.Float64() * float64(n), second: d.Float64() * float64(n)}
 }
 
-// areRankings reports whether some results of get_evaluation are those of recommenders. All are from the same
-// service, so the first one decides.
+// areRankings reports whether results of get_evaluation come from recommenders. All are from the
+// same service, so the first one decides.
 func areRankings(results [][]byte) bool {
 	if len(results) == 0 {
 		return false

@@ -17,16 +17,16 @@ type result struct {
 	// precisions has the average precisions of the labels, if they are wanted. They are those of the model's recent answers, so the
 	// short window does not report them.
 	precisions map[string]float64
-	thresholds *calibration.Thresholds // their source on a server; may be nil
+	thresholds *calibration.Thresholds // the source of precisions on a server; may be nil
 
 	extended bool // whether it has the optional fields
 }
 
-// part evaluates some of the examples.
+// part is the evaluation of a subset of the examples.
 type part struct {
 	sums
 	baselines baselines
-	labels    []label     // only of classifiers, like the next
+	labels    []label     // only for classifiers, as is confusion
 	confusion []confusion // only mistakes
 }
 

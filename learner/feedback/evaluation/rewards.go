@@ -14,7 +14,7 @@ type Rewards struct {
 	scale  scale
 }
 
-// rewarded is a pull, with the late rewards of earlier ones that have arrived before the next.
+// rewarded is a pull, with the late rewards of earlier pulls that arrived before the next pull.
 type rewarded struct {
 	reward float64
 	pulls  pullSums
@@ -31,7 +31,7 @@ func (r *Rewards) Clear() {
 	}
 }
 
-// Restart forgets the latest rewards, which are those of a model that has been replaced. The totals stay.
+// Restart forgets the latest rewards, which came from a model that has been replaced. The totals stay.
 func (r *Rewards) Restart() {
 	if r != nil {
 		r.latest = latest[rewarded]{}
@@ -54,7 +54,7 @@ func (r *Rewards) count(t Pull) {
 	r.baselines.pulls.add(t.sums(1))
 }
 
-// Choose records a choice whose reward is 0, unless Credit follows.
+// Choose records a choice with the reward 0. Credit may add its real reward later.
 func (r *Rewards) Choose() {
 	if r == nil {
 		return
@@ -110,7 +110,7 @@ func (r *Rewards) report() *result {
 // Append appends the result of get_evaluation, without the optional fields.
 func (r *Rewards) Append(b []byte) []byte { return rewards.append(b, r.report()) }
 
-// Respond is like Append for a call with some arguments, which may ask for what Merge needs.
+// Respond is like Append, but also appends what Merge needs if the call's arguments ask for it.
 func (r *Rewards) Respond(b []byte, args mpack.Reader) []byte {
 	return r.respond(b, args, r.Append(nil), r.appendLatest)
 }

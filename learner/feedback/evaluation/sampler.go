@@ -43,8 +43,8 @@ func (s *sampler) plan(b *Batch, n int, guess Guess) {
 		example := from + int(s.random.Uint64()%uint64(size))
 		from += size
 
-		// Most calls of a slow method have no sample at all. An answer that counted for a whole stratum would give the
-		// few others too much weight.
+		// Most calls of a slow method have no sample at all. An answer that counted for a whole
+		// stratum would give the few sampled calls too much weight.
 		if s.slow {
 			size = 1
 		}

@@ -12,7 +12,7 @@ type shares struct {
 	// present windows are included with their full weight, so that a test can subtract them.
 	usual []float64
 	total float64
-	tally []int // largestJump counts in it; it is as long as usual, and all 0 between calls
+	tally []int // scratch space of largestJump; as long as usual, and all 0 between calls
 
 	// latest is a ring with the labels of the latest examples. The next one goes to seen % remembered. Reading the clock is
 	// slow, so times has only the time of every timeEvery-th example.
@@ -23,7 +23,7 @@ type shares struct {
 	// peak is the largest rise of a share so far. It fades, so that an old burst does not hide shifts forever.
 	peak float64
 
-	// label is that of the last reported shift. While seen is below until, another jump of it continues that shift.
+	// label is the label of the last reported shift. While seen is below until, another jump of that label continues that shift.
 	label uint32
 	until int
 }
@@ -132,7 +132,7 @@ func (s *shares) largestJump(window []uint32) (largest shift) {
 	}
 	for _, label := range window {
 		count := float64(s.tally[label])
-		s.tally[label] = 0 // which also skips the label's later examples
+		s.tally[label] = 0 // this also skips the label's later examples
 		if count < leastJump*size {
 			continue
 		}
@@ -159,9 +159,9 @@ func entropy(p float64) float64 {
 	return -p*math.Log(p) - (1-p)*math.Log(1-p)
 }
 
-// beginning returns a time just after a shift has begun: that is where the label's count since then most
-// exceeds the middle of its two shares. The time is a few examples late, because the last ordinary
-// examples may have had the label by chance, and long ago.
+// beginning estimates when a shift began: at the point from which the label's count most exceeds
+// the middle of its two shares. The time is a few examples late, because the last ordinary examples
+// may have had the label by chance, and long ago.
 func (s *shares) beginning(jump shift) time.Time {
 	first := s.seen - 1
 	var excess, most float64

@@ -16,18 +16,18 @@ type Values struct {
 	progress
 	latest  latest[residual]
 	scale   scale
-	large   float64 // the square of an error that is worth to be explained
-	watched uint64  // errors that the detector has got
+	large   float64 // the squared error from which an error is worth explaining
+	watched uint64  // how many errors the drift detector has received
 
 	guess   Guess
-	targets float64 // how many its mean has
+	targets float64 // how many targets the baseline's mean covers
 }
 
 // Estimate is a regression's answer to an example.
 type Estimate struct {
 	Value float64           // as the method estimate returns it
 	None  bool              // whether the model had no answer, so that the value means nothing
-	Range calibration.Range // as estimate_quantiles would have returned it; unknown for most
+	Range calibration.Range // as estimate_quantiles would have returned it; unknown for most estimates
 }
 
 // residual has the errors of the answers to an example.
@@ -37,7 +37,7 @@ type residual struct {
 	blank   bool  // whether the model had no answer
 	guessed bool  // whether the baselines had answers
 
-	ranged, inRange bool // whether the 90 % range is known, and has the target
+	ranged, inRange bool // whether the 90 % range is known, and whether it contains the target
 }
 
 // NewValues returns an empty evaluation.
@@ -149,7 +149,7 @@ func (v *Values) watch(r *residual) {
 	}
 }
 
-// newResidual returns the errors for a target, and whether the model's can be squared.
+// newResidual returns the errors for a target, and whether the model's error can be squared.
 func newResidual(target float64, x Estimate, guess Guess, weight int) (r residual, ok bool) {
 	r = residual{weight: int32(weight), blank: x.None, ranged: x.Range.Known, inRange: x.Range.Contains(target)}
 	r.off = [predictors]float64{byModel: target - x.Value, byUsual: target - guess.usual, byPrevious: target - guess.previous}

@@ -10,7 +10,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/wire/optional"
 )
 
-// This file makes the windows of a cluster from the latest examples of its servers, as if one server had got them all.
+// This file makes the windows of a cluster from the latest examples of its servers, as if one server had received them all.
 //
 // A server lists its examples with their ages instead of their times, so the servers' clocks need not agree.
 
@@ -34,7 +34,7 @@ func (l *latest[T]) appendAged(b []byte, now time.Time, appendValue func(T, []by
 	return b
 }
 
-// aged is a value that a server has recorded some nanoseconds ago.
+// aged is a value with the nanoseconds since a server recorded it.
 type aged[T any] struct {
 	age   int64
 	value T
@@ -78,7 +78,7 @@ func (r *result) mergeWindows(lists [][]byte, merge windowMerger) (err error) {
 		return nil
 	}
 
-	// The lists have no ranges, which proxies of release 1.9.0 would refuse. So those of the servers' own windows count.
+	// The lists have no ranges, which proxies of release 1.9.0 would refuse. So the coverage of the servers' own windows is used.
 	short, long := r.few.baselines.coverage, r.many.baselines.coverage
 	r.few, r.many, err = merge(lists)
 	r.few.baselines.coverage, r.many.baselines.coverage = short, long
@@ -89,7 +89,7 @@ func (k kind) windowMerger() windowMerger {
 	return [...]windowMerger{answers: answerWindows, values: valueWindows, rewards: rewardWindows}[k]
 }
 
-// appendLatest appends the names of the labels, and then the verdicts, which refer to these by their numbers.
+// appendLatest appends the names of the labels, and then the verdicts, which refer to the labels by their numbers.
 func (a *Answers) appendLatest(b []byte) []byte {
 	b = mpack.AppendArrayHeader(b, len(a.names))
 	for _, name := range a.names {

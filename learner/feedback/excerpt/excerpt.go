@@ -8,9 +8,9 @@ import (
 )
 
 const (
-	// MaxValues is how many values of each type an excerpt has.
+	// MaxValues is the most values of each type in an excerpt.
 	MaxValues = 64
-	// MaxText is how many bytes a key or a value has.
+	// MaxText is the most bytes of a key or a value in an excerpt.
 	MaxText = 512
 )
 
@@ -43,8 +43,7 @@ func shortPairs(pairs []datum.Pair) []datum.Pair {
 	return short
 }
 
-// Clip returns the beginning of a long text, without a part of a character at
-// its end.
+// Clip returns the beginning of a long text, cut at a character boundary.
 func Clip[T string | []byte](text T) T {
 	if len(text) <= MaxText {
 		return text

@@ -28,7 +28,7 @@ type Print struct {
 }
 
 type slot struct {
-	check  uint64 // of the fingerprint
+	check  uint64 // the check bits of the fingerprint
 	number uint32
 	used   bool
 }

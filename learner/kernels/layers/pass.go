@@ -11,7 +11,7 @@ import (
 // The two copies of all weights.
 const (
 	Current  = iota
-	Averaged // over the latest steps, which is less noisy but follows changes later
+	Averaged // averaged over the latest steps, which is less noisy but follows changes later
 )
 
 // Row has both copies of a row of weights.
@@ -63,7 +63,7 @@ const (
 	damping = 0.3
 )
 
-// Backward changes the weights of the last forward pass, whose answer has become the gradient of a loss.
+// Backward changes the weights of the last forward pass, whose Answer the caller has replaced with the gradient of the loss.
 func (p *Pass) Backward(loss float64) {
 	const negligible = 1e-4
 	outputs := p.Outputs[:0]

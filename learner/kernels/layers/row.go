@@ -16,7 +16,7 @@ func Scramble(h uint64) uint64 {
 	return h ^ h>>31
 }
 
-// Randomize sets both copies to uniform weights with a standard deviation, which depend only on a seed.
+// Randomize sets both copies to uniform weights with the given standard deviation. They depend only on the seed.
 func (r *Row) Randomize(seed uint32, deviation float64) {
 	for i := range r[Current] {
 		uniform := float64(Scramble(uint64(seed)*Width+uint64(i))>>11)/(1<<53) - 0.5

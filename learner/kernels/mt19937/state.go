@@ -6,7 +6,7 @@ import (
 	"math"
 )
 
-// stateSize is the size of an encoded Source: the words, the next one and the spare
+// stateSize is the size of an encoded Source: the words, the index of the next word and the spare
 // result of Gauss.
 const stateSize = 4*size + 2 + 1 + 8
 

@@ -4,7 +4,7 @@ package preload
 
 import "unsafe"
 
-// mostBytes limits what is loaded of a list. The processor follows a longer one by itself.
+// mostBytes limits how much of a list is prefetched. The processor prefetches the rest of a longer list by itself.
 const mostBytes = 2048
 
 // List starts to load the elements of a list.

@@ -23,7 +23,7 @@ type List struct {
 }
 
 const (
-	chunkBits = 18 // of an offset in a chunk
+	chunkBits = 18 // the bits of an offset in a chunk
 	align     = 4  // alignment of ids in bytes
 	chunkSize = align << chunkBits
 	maxChunks = 1 << (32 - chunkBits)
@@ -32,20 +32,20 @@ const (
 	minRoom = 64 // minimum growth of a chunk in bytes
 
 	indexParts = 128
-	firstSlots = 4 // of a part
+	firstSlots = 4 // the initial slots of a part
 
 	minNumberBits = 8
 )
 
-// part is a part of the index, an open-addressed hash table with linear
-// probing. A slot contains a row number + 1 and, in the remaining bits, part of
-// the hash of its id, which avoids most comparisons of different ids. Parts
-// grow independently, so that no single call has to copy everything, and by
-// half. As they grow at different times, their average load is nearly constant.
+// part is a part of the index, an open-addressed hash table with linear probing. A slot contains a
+// row number + 1 and, in the remaining bits, part of the hash of its id, which avoids most
+// comparisons of different ids. Parts grow by half their size, and independently, so that no single
+// call has to copy everything. As they grow at different times, their average load is nearly
+// constant.
 type part struct {
 	slots []uint32
 	n     int
-	bits  int // of a row number + 1
+	bits  int // how many bits of a slot hold the row number + 1
 }
 
 func (p *part) mask() uint32 { return 1<<p.bits - 1 }
@@ -165,8 +165,8 @@ func (d *List) Find(id []byte) int {
 	}
 }
 
-// Add appends a new id. It returns false if there is no room, which is for 2^32
-// - 2 ids with a total of 16 GB.
+// Add appends a new id. It returns false if there is no room, that is, beyond 2^32 - 2 ids or a
+// total of 16 GB.
 func (d *List) Add(id []byte) bool {
 	if len(d.refs) >= maxRows {
 		return false
@@ -234,7 +234,7 @@ func (d *List) Remove(row int) {
 	n := size(d.At(row))
 	p, gap := d.slot(row)
 	for i := p.next(gap); p.slots[i] != 0; i = p.next(i) {
-		// A later entry may fill the gap if its home is at the gap or before.
+		// A later entry may fill the gap if its home slot is at the gap or before.
 		home := p.home(d.hash(d.At(int(p.slots[i]&p.mask() - 1))))
 		if p.distance(home, i) >= p.distance(gap, i) {
 			p.slots[gap] = p.slots[i]

@@ -1,4 +1,5 @@
-// Package tight changes lists that are too numerous for the spare capacity that append leaves.
+// Package tight grows and edits slices with little spare capacity, for slices that are so numerous that append would waste much
+// memory.
 package tight
 
 import "slices"

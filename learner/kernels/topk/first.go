@@ -2,7 +2,7 @@ package topk
 
 import "slices"
 
-// First keeps the values that come first in some order, without sorting all that are added.
+// First keeps the values that come first in a given order, without sorting all that are added.
 type First[T any] struct {
 	size    int
 	compare func(a, b T) int

@@ -49,7 +49,7 @@ var startOfScan = []byte{0xff, 0xda}
 type RGB struct {
 	resize        bool
 	width, height float64
-	unknown       bool // the algorithm
+	unknown       bool // whether the configured algorithm is unknown
 }
 
 // New returns an extractor. The parameters, all optional, are
@@ -161,7 +161,7 @@ func decode(b []byte, call *engine.Call) (picture, error) {
 	return p, nil
 }
 
-// reader fails when the call should end.
+// reader is an io.Reader that fails once the call should end.
 type reader struct {
 	from *bytes.Reader
 	call *engine.Call

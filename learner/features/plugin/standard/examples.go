@@ -29,7 +29,7 @@ func newWordNgram(p plugin.Params) (plugin.StringFeature, error) {
 
 func (w wordNgram) Extract(text []byte, out plugin.TokenSink) error {
 	const blanks = " \n\r,.?!"
-	var starts []int // of the last n words
+	var starts []int // where the last n words start
 	for i := 0; i < len(text); {
 		if bytes.IndexByte([]byte(blanks), text[i]) >= 0 {
 			i++
