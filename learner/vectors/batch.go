@@ -18,8 +18,8 @@ import (
 // memory for long lists and the time for which other calls wait.
 const Chunk = 32
 
-// manyFeatures is the number of features from which on no more data are converted
-// before the model is locked.
+// manyFeatures is the number of converted features at which a chunk ends early and the model is
+// locked.
 const manyFeatures = 1 << 14
 
 // largeAnswer is the size of an answer after which the model is unlocked for others.
@@ -113,12 +113,12 @@ type batch[H, S any] struct {
 	heads   [Chunk]H
 	data    [Chunk]datum.Datum
 	vectors [Chunk]fv.Vector
-	ends    [Chunk]int // of the encoded pairs
+	ends    [Chunk]int // where each encoded pair ends
 	scratch S
 
 	answers evaluation.Batch
 	sample  []int    // the indexes of the pairs that are answered in advance
-	starts  [][]byte // the list from each of these on, as check has found them
+	starts  [][]byte // the rest of the list at each sampled pair, as check has found it
 }
 
 func get[H, S any](pool *sync.Pool) *batch[H, S] {
@@ -128,7 +128,7 @@ func get[H, S any](pool *sync.Pool) *batch[H, S] {
 	return &batch[H, S]{}
 }
 
-// put keeps the memory for the next call, except that of unusually large data.
+// put keeps the memory for the next call, except for the memory of unusually large data.
 func (b *batch[H, S]) put(pool *sync.Pool) {
 	const large = 1 << 14
 	for i := range b.vectors {
@@ -142,8 +142,8 @@ func (b *batch[H, S]) put(pool *sync.Pool) {
 	pool.Put(b)
 }
 
-// check reads n pairs of a head and a datum, and fails if any is malformed or, if
-// none is, for the first one with a number that is not ok to learn from.
+// check reads n pairs of a head and a datum. It fails if any pair is malformed, or else for the
+// first pair with an infinite or extreme number.
 func (b *batch[H, S]) check(
 	call *engine.Call, n int,
 	read func(r *mpack.Reader) (H, error),
@@ -170,8 +170,8 @@ func (b *batch[H, S]) check(
 	return extreme
 }
 
-// checkNumbers returns the error of converting a datum if that is due to an
-// infinite or extreme number. Most data have none and are not converted.
+// checkNumbers returns the error of converting a datum if the error is due to an infinite or
+// extreme number. Most data have no such number and are not converted.
 func checkNumbers(call *engine.Call, d *datum.Datum, convert func(d *datum.Datum, v *fv.Vector) error) error {
 	for i := range d.Nums {
 		if !finite.Ok(d.Nums[i].Value) {
@@ -187,8 +187,8 @@ func checkNumbers(call *engine.Call, d *datum.Datum, convert func(d *datum.Datum
 	return nil
 }
 
-// convert converts the data from one index on, at most up to another, until there are
-// many features. It returns the index after the last one. The vectors begin at 0.
+// convert converts the data in a range of indexes, and stops early at manyFeatures. It returns the
+// index after the last converted datum. The vectors are stored from index 0.
 func (b *batch[H, S]) convert(
 	call *engine.Call, from, to int, convert func(d *datum.Datum, v *fv.Vector) error,
 ) (end int, err error) {
@@ -240,7 +240,7 @@ func (b *batch[H, S]) ask(
 				if out = answer(out, &b.vectors[i], &b.scratch); len(out)-before < largeAnswer {
 					continue
 				}
-				call.Unlock() // others may need the model
+				call.Unlock() // other calls may need the model
 				if err := call.CheckOut(out); err != nil {
 					return err
 				}
@@ -265,8 +265,7 @@ func (b *batch[H, S]) ask(
 	return nil
 }
 
-// decodePair reads a [head, datum], in which either may be missing, into the
-// elements i.
+// decodePair reads a [head, datum], in which either may be missing, into the batch at index i.
 func (b *batch[H, S]) decodePair(r *mpack.Reader, i int, read func(r *mpack.Reader) (H, error)) error {
 	var none H
 	b.heads[i] = none

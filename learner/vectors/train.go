@@ -16,16 +16,16 @@ import (
 type Trainer[H, S any] struct {
 	Read    func(r *mpack.Reader) (H, error)
 	Convert func(d *datum.Datum, v *fv.Vector) error
-	// Learn learns an example (exclusive lock). It first evaluates it, unless it is batched.
+	// Learn learns an example (exclusive lock). It first evaluates the example, unless batched is set.
 	Learn func(head H, d *datum.Datum, v *fv.Vector, s *S, batched bool) error
 
-	// Evaluation is nil if it is off. The following fields are not used then.
+	// Evaluation is nil if evaluation is off. The following fields are not used then.
 	Evaluation evaluation.Evaluation[H]
 	// Query is like Convert, but does not change the converter.
 	Query func(d *datum.Datum, v *fv.Vector) error
 	// Preview answers an example for the evaluation of its batch (shared lock).
 	Preview func(b *evaluation.Batch, head H, d *datum.Datum, v *fv.Vector, s *S)
-	// OneByOne makes all calls behave like those that ask for it; see optional.OneByOne.
+	// OneByOne makes all calls behave as if they had asked for optional.OneByOne.
 	OneByOne bool
 }
 
@@ -104,7 +104,7 @@ func (b *batch[H, S]) learn(call *engine.Call, t *Trainer[H, S]) (n int, err err
 	return n, nil
 }
 
-// learnNext learns the data from one index up to another, whose vectors begin at 0.
+// learnNext learns the data in a range of indexes. Their vectors are stored from index 0.
 func (b *batch[H, S]) learnNext(call *engine.Call, t *Trainer[H, S], held *evaluation.Batch, from, end int) error {
 	batched := t.Evaluation != nil && evaluation.Batched(call, held)
 	call.Acquire()
@@ -130,7 +130,7 @@ func (b *batch[H, S]) plan(call *engine.Call, t *Trainer[H, S], n int) *evaluati
 	return &b.answers
 }
 
-// preview lets the model answer the sample. Either check has found its pairs, or the whole list is decoded.
+// preview lets the model answer the sampled pairs. Either check has located them, or the whole list is decoded.
 func (b *batch[H, S]) preview(call *engine.Call, t *Trainer[H, S]) error {
 	starts := b.starts
 	v := &b.vectors[0]

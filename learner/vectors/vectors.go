@@ -31,11 +31,11 @@ type Engine[M Model] struct {
 	mixables  []engine.Mixable
 }
 
-// Build builds an engine from a configuration with a method, its parameter and a converter. cfg and options are the
-// results of fv.ReadOptions, to which the engine has added what it needs of the converter.
+// Build builds an engine from a configuration with a method, its parameter and a converter. cfg and options
+// are the results of fv.ReadOptions, to which the engine has added what it needs of the converter.
 //
-// The converter of automatic methods is "auto" if there is none. The parameter that build receives is nil if there is
-// none. Errors are those of package config.
+// The converter of automatic methods is "auto" if none is configured. build receives a nil parameter if the
+// configuration has none. Errors are those of package config.
 func Build[M Model](
 	cfg *config.Value, options fv.Options, env engine.Env,
 	build func(method string, parameter *config.Value, env engine.Env) (M, error),

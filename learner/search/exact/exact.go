@@ -23,8 +23,8 @@ type Index struct {
 	vectors func() vectors // clearing or loading the table replaces them
 }
 
-// rows are the methods of a table that an Index has. Those for push mixers are not among
-// them, because they cannot share removals.
+// rows are the methods of a table that an Index has. The methods for push mixers are left out,
+// because those mixers cannot share removals.
 type rows interface {
 	engine.Mixable
 	engine.Requeuer
@@ -42,7 +42,7 @@ type rows interface {
 // methods are the metrics by the names of methods.
 var methods = map[string]neighbors.Metric{"euclid": neighbors.Euclidean, "cosine": neighbors.Cosine}
 
-// IsMethod reports whether there is a method with a name.
+// IsMethod reports whether there is a method with the given name.
 func IsMethod(name string) bool {
 	_, ok := methods[name]
 	return ok

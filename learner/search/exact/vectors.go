@@ -9,7 +9,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/search/index/rowtable"
 )
 
-// vectors are the vectors of a table. The methods are as in points.Column.
+// vectors is the column of vectors in a table. Its methods are like those of points.Column.
 type vectors interface {
 	Set(row int, v *fv.Vector)
 	Nearest(v *fv.Vector, limit int, dst []topk.Match) []topk.Match

@@ -11,7 +11,7 @@ import (
 // Measurer implements similar.Measurer.
 type Measurer struct {
 	*Index
-	distances []float64 // from the last measured row
+	distances []float64 // the distances from the last measured row
 	shares    []float64 // distances by the number of bits that differ, unless they are Euclidean
 	query     signature.Query
 	top       topk.Smallest[float64]

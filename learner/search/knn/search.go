@@ -113,7 +113,7 @@ func (x *Index) scanEuclid(q *signature.Query, from, to int, top *topk.Smallest[
 	cosines := x.cosines.Table()
 	w := len(q.Words)
 	words := x.Words(0)[from*w : to*w]
-	bound := squareBound(top) // on the square of the distance
+	bound := squareBound(top) // a bound on the squared distance
 	for i, norm := range norms {
 		h := signature.Hamming(q.Words, words[i*w:i*w+w])
 		var distance float64

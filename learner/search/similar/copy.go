@@ -9,7 +9,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// rowCopy has the original features of a row on one server. Times are as in package sparse.
+// rowCopy has the original features of a row on one server. Times are as in package rowstore.
 type rowCopy struct {
 	id      []byte
 	removed uint64 // when the row was last removed
@@ -49,8 +49,8 @@ func (x *Index) copyOf(id []byte) rowCopy {
 	return c
 }
 
-// merge returns the latest value of each feature, unless the row was removed later. Of equally
-// old values, all servers choose the same.
+// merge returns the latest value of each feature, unless the row was removed later. Of equally old
+// values, all servers choose the same one.
 func (c rowCopy) merge(other rowCopy) rowCopy {
 	c.removed = max(c.removed, other.removed)
 	all := slices.DeleteFunc(slices.Concat(c.values, other.values), func(v value) bool { return v.time < c.removed })
@@ -67,7 +67,7 @@ func (c rowCopy) merge(other rowCopy) rowCopy {
 // digest returns a number that is the same for copies with the same values in any order, and 0
 // if there are none.
 func (c rowCopy) digest() (sum uint64) {
-	const offset, prime = 14695981039346656037, 1099511628211 // of FNV-1a
+	const offset, prime = 14695981039346656037, 1099511628211 // the constants of FNV-1a
 	for _, v := range c.values {
 		h := uint64(offset)
 		for shift := 0; shift < 64; shift += 8 {

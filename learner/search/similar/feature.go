@@ -9,10 +9,10 @@ import (
 	"github.com/jubatus/jubatus-go/learner/search/index/signature"
 )
 
-// RemoveFeature removes a plain feature from all rows, which column has, and reports whether any had
-// it. All servers call it, after Index.Begin. An unlearner does not notice it.
+// RemoveFeature removes a plain feature from all rows in column and reports whether any had it. All
+// servers call it, after Index.Begin. An unlearner does not notice it.
 //
-// In a cluster, the original value becomes 0, which overrides the copy of a server that is away.
+// In a cluster, the original value becomes 0, which overrides the copy of a server that is down.
 func (p originalsPart) RemoveFeature(column points.Store, name string) (found bool, err error) {
 	var v fv.Vector
 	changed := map[string]bool{}
@@ -35,7 +35,7 @@ func (p originalsPart) RemoveFeature(column points.Store, name string) (found bo
 		p.Merge(id, &v)
 		changed[key] = true
 	}
-	// Without a recorded ring, the call is not part of a MIX, and one that is under way can bring the
+	// Without a recorded ring, the call is not part of a MIX, and a MIX in progress can bring the
 	// feature back. So the servers with the original data share these rows again.
 	shares := p.env.Peers != nil && !(*p.keys).Recorded()
 	for row := 0; row < column.Len() && err == nil; row++ {

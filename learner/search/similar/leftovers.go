@@ -7,9 +7,9 @@ import (
 	"github.com/jubatus/jubatus-go/learner/search/index/rowstore"
 )
 
-// A server can keep the original features of a row that it no longer owns, and miss its removal. The owners' record of
-// that removal keeps the copy from returning. But model files have no such records, so a server that loads one must
-// recognize these leftovers by their absence from the shared rows.
+// A server can keep the original features of a row that it no longer owns, and miss its removal. The owners'
+// record of that removal keeps the copy from coming back. But model files have no such records, so a server
+// that loads one must recognize these leftovers by their absence from the shared rows.
 
 // DropLeftovers deletes the original features of the rows that were removed before the model was saved.
 func (h *OwnedRows) DropLeftovers() { h.index.dropLeftovers() }
@@ -34,7 +34,7 @@ func (x *Index) dropLeftovers() {
 }
 
 func (x *Index) isLeftover(id []byte) bool {
-	// What calls have stored has times, and comparisons decide about it.
+	// Rows that calls have stored have times, and anti-entropy decides whether they stay.
 	if times, removed := x.originals.Times(id); len(times) > 0 || removed > 0 {
 		return false
 	}

@@ -10,14 +10,14 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// OwnedRows keeps the original features of each row on its owners, the servers to which the ring assigns
-// it. MIX does not share them, so a server that was away compares them with those of the others.
-// OwnedRows implements engine.Rejoiner and engine.Owner.
+// OwnedRows keeps the original features of each row on its owners, the servers to which the ring
+// assigns it. MIX does not share them, so a server that rejoins compares its copies with those of
+// the other servers. OwnedRows implements engine.Rejoiner and engine.Owner.
 type OwnedRows struct {
 	index    *Index
 	update   func(id []byte, v *fv.Vector) error
 	remove   func(id []byte)
-	returned bool // whether Return has been called
+	returned bool // whether Rejoin has been called
 }
 
 // NewOwnedRows returns the OwnedRows of an index. update and remove change rows like the methods of Index,
@@ -26,8 +26,8 @@ func NewOwnedRows(x *Index, update func(id []byte, v *fv.Vector) error, remove f
 	return &OwnedRows{index: x, update: update, remove: remove}
 }
 
-// AddHandlers adds the methods that Return calls on other servers, and returns the map. h is nil for
-// an engine without original features.
+// AddHandlers adds the methods that Rejoin calls on other servers, and returns the map. h is nil
+// for an engine without original features.
 func (h *OwnedRows) AddHandlers(to map[string]engine.Handler) map[string]engine.Handler {
 	for name, handler := range map[string]engine.Handler{listRows: h.list, getRows: h.get, putRows: h.put} {
 		to[name] = handler
@@ -46,8 +46,8 @@ func (h *OwnedRows) AssumeKeys(past engine.Keys) {
 	h.index.keys = past
 }
 
-// KeepOwn implements engine.Owner. Of the peer's original features, only those of rows that this
-// server never had remain. With a recorded ring, none do: it collects them together with their times.
+// KeepOwn implements engine.Owner. Of the peer's original features, only those of rows that this server never
+// had remain. With a recorded ring, none remain: the server collects them together with their times.
 func (h *OwnedRows) KeepOwn() (restore func()) {
 	x, own := h.index, *h.index.originals
 	return func() {
@@ -62,7 +62,7 @@ func (h *OwnedRows) KeepOwn() (restore func()) {
 			}
 		}
 		*x.originals = own
-		for id := range x.originals.IDs { // the others have removed it, or the journal adds it again
+		for id := range x.originals.IDs { // the other servers have removed the row, or the journal adds it again
 			if _, ok := x.Rows.Find([]byte(id)); !ok && !x.setAgain([]byte(id)) {
 				x.originals.Remove([]byte(id))
 			}
@@ -109,7 +109,7 @@ func (h *OwnedRows) clears() uint64 {
 	return h.index.env.Epoch()
 }
 
-// digests returns those of the rows in one of several parts, by id. Calls can change rows meanwhile.
+// digests returns the digests of the rows in one of several parts, by id. Calls can change rows meanwhile.
 func (h *OwnedRows) digests(c *engine.Call, part, parts uint32) map[string]uint64 {
 	digests := map[string]uint64{}
 	if part >= parts {
@@ -134,12 +134,12 @@ func (h *OwnedRows) digests(c *engine.Call, part, parts uint32) map[string]uint6
 }
 
 // offers reports whether other servers may need this server's copy of a row. They do not if it was
-// evicted. Unless this is an owner, they do not either if MIX has removed the row, or if it only came with
-// the model of a peer, which does not happen with a recorded ring.
+// evicted. Unless this server is an owner, they also do not need it if MIX has removed the row, or
+// if it only came with the model of a peer, which does not happen with a recorded ring.
 func (h *OwnedRows) offers(id []byte) bool {
 	x := h.index
 	if _, stored := x.originals.Row(id); !stored || x.setAgain(id) {
-		return true // they may lack the removal
+		return true // other servers may lack the removal
 	}
 	times, _ := x.originals.Times(id)
 	_, exists := x.Rows.Find(id)

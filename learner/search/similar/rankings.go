@@ -10,7 +10,7 @@ import (
 // Measurer measures the distances between one row and all others. Methods need
 // exclusive access to the rows.
 type Measurer interface {
-	// Rows returns a number above those of all rows.
+	// Rows returns an upper bound (exclusive) on the row numbers.
 	Rows() int
 	// Changes returns a number that increases whenever rows change.
 	Changes() uint64
@@ -38,7 +38,7 @@ type Rankings struct {
 	limit   int
 	changes uint64 // Measurer.Changes at the last update
 
-	// By row. Each list has limit elements.
+	// The following fields are indexed by row. Each row's list has limit elements.
 	matches []topk.Match
 	sizes   []int32
 	bounds  []float64 // the distance of the last match; NaN if there is room for more, -1 if there is no list

@@ -20,7 +20,7 @@ func (h *OwnedRows) Rejoin(c *engine.Call) error {
 	x := comparison{OwnedRows: h, call: c, others: others, generation: h.clears(), rows: h.index.originals.Len()}
 	x.forgotten = h.index.forgottenUntil()
 	c.Unlock()
-	x.listOthers(0, 0) // only their sizes
+	x.listOthers(0, 0) // fetch only the number of rows on each server
 	parts := uint32(1 + x.rows/listedRows)
 	for part := uint32(0); part < parts && len(others.List) > 0; part++ {
 		x.listOthers(part, parts)
@@ -53,18 +53,18 @@ func (x *Index) forgottenUntil() uint64 {
 // listedRows is about the largest number of digests in a message.
 const listedRows = 1 << 17
 
-// comparison is the state of a call of Return.
+// comparison is the state of a call of Rejoin.
 type comparison struct {
 	*OwnedRows
 	call       *engine.Call
 	others     *engine.Others[listing]
 	own        listing
 	generation uint64
-	rows       int    // of the server with the most
+	rows       int    // the number of rows on the server that has the most
 	forgotten  uint64 // see Index.forgottenUntil
 }
 
-// listing has the digests of some of a server's rows, by id.
+// listing maps row ids to the digests of a server's copies.
 type listing map[string]uint64
 
 type other = engine.Other[listing]
@@ -131,7 +131,7 @@ func (x *comparison) overruled(name string) bool {
 
 // otherOwners returns the owners of a row that take part, except for this server.
 func (x *comparison) otherOwners(id string) (found []*other) {
-	owners, _ := x.index.env.Peers.Owners(x.call.Context, []byte(id), copies) // none without a ring
+	owners, _ := x.index.env.Peers.Owners(x.call.Context, []byte(id), copies) // there are no owners without a ring
 	for _, o := range x.others.List {
 		if slices.Contains(owners, o.Peer) {
 			found = append(found, o)
@@ -140,7 +140,7 @@ func (x *comparison) otherOwners(id string) (found []*other) {
 	return found
 }
 
-// repair merges all copies of some rows, and stores the result where it is missing.
+// repair merges all copies of the rows, and stores the result where it is missing.
 func (x *comparison) repair(ids []string) {
 	merged := make(map[string]rowCopy, len(ids))
 	x.call.RLock()
@@ -153,8 +153,8 @@ func (x *comparison) repair(ids []string) {
 	for _, id := range ids {
 		row := merged[id]
 		digest := row.digest()
-		// An outdated copy here must not reach others through MIX. Later, it may have: then the owners,
-		// which get all updates, share theirs again.
+		// An outdated copy here must not reach other servers through MIX. On a later call, it may already
+		// have reached them: then the owners, which get all updates, share their copies again.
 		own, listed := x.own[id]
 		lacksRemoval := !listed && row.removed > x.forgotten
 		outdated := own != digest || lacksRemoval

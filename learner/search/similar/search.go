@@ -22,9 +22,9 @@ var ErrNoSharedColumn = fmt.Errorf("%w to the model, or their values are missing
 type Search struct {
 	query   signature.Query
 	matches []topk.Match
-	vector  fv.Vector // an original
+	vector  fv.Vector // the original features of a row
 
-	entries []rowstore.Entry // of Complete
+	entries []rowstore.Entry // reusable memory for Complete
 	groups  []group
 }
 

@@ -1,6 +1,6 @@
-// Package similar finds rows that are similar to a vector or to another row, by
-// any of the recommender's methods. The packages in learner/supervised/linear store the
-// rows; the engines convert data and answer calls.
+// Package similar finds rows that are similar to a vector or to another row, by any of the
+// recommender's methods. The packages in learner/search/index store the rows; the engines convert
+// data and answer calls.
 package similar
 
 import (
@@ -76,17 +76,17 @@ func AppendMatches(b []byte, rows Rows, list []topk.Match) []byte {
 	return b
 }
 
-// Index stores rows together with their original features. These stay on the
-// server that has received them; only the data for comparing rows are shared. A
-// row received through MIX therefore has no original features. Methods that
-// change an Index need exclusive access; the others may be called concurrently.
+// Index stores rows together with their original features. The original features stay on the server
+// that has received them; only the data for comparing rows are shared. A row received through MIX
+// therefore has no original features. Methods that change an Index need exclusive access; the
+// others may be called concurrently.
 type Index struct {
 	Rows         Rows // for reading, and for MIX
 	engine.Parts      // [originals, rows], preceded by the unlearner if there is one
 	originals    *rowstore.Store
 	unlearner    unlearner.Unlearner // nil for none
 	env          engine.Env
-	keys         engine.Keys       // that this server owns; during a replay, those that it owned when the change was made
+	keys         engine.Keys       // the keys that this server owns; during a replay, those that it owned when the change was made
 	stamps       *stamps.Corrector // nil unless the server is in a cluster
 
 	// nearestTo ranks rows by the stored data of a row. If it is nil, the
@@ -160,7 +160,7 @@ func (x *Index) HasOriginal(id []byte) bool {
 	return len(row) > 0
 }
 
-// Begin is called before a client's call changes rows. In a cluster, they get its time.
+// Begin is called before a client's call changes rows. In a cluster, the changes get the call's time.
 func (x *Index) Begin(c *engine.Call) {
 	if x.env.Peers != nil {
 		now := c.Time(x.env.Now)
@@ -172,15 +172,15 @@ func (x *Index) Begin(c *engine.Call) {
 
 // MarkRemoved records that this call removes a row, so that older copies do not bring it back.
 func (x *Index) MarkRemoved(id []byte) {
-	if _, earlier := x.originals.Times(id); earlier > x.now { // that time stays, but now stands for this removal
+	if _, earlier := x.originals.Times(id); earlier > x.now { // the later time is kept, and now stands for this removal
 		x.stamps.Raised(earlier, time.Unix(0, int64(x.now)))
 	}
 	x.originals.MarkRemoved(id, x.now)
 }
 
 // setAgain reports whether a client has removed a row and set it again. Its original features then
-// stay if MIX removes it, because another server can share that removal late. With an unlearner, they
-// do not: it may have been evicted.
+// stay if MIX removes it, because another server can share that removal late. With an unlearner,
+// they do not stay, because the row may have been evicted.
 func (x *Index) setAgain(id []byte) bool {
 	_, removed := x.originals.Times(id)
 	return removed > 0 && x.unlearner == nil && x.HasOriginal(id)

@@ -7,8 +7,8 @@ import (
 	"github.com/jubatus/jubatus-go/learner/features/fv"
 )
 
-// ReplaceWords makes an update of a row replace the words of its keys, in euclid and cosine from edition 2 on. It appends
-// the row's other words under these keys to v, with the value 0. That also overrides the copy of a server that is away.
+// ReplaceWords makes an update of a row replace the words of its keys, in euclid and cosine from edition 2 on. It appends the
+// row's other words under these keys to v, with the value 0. That also overrides the copy of a server that is down.
 func (x *Index) ReplaceWords(c *engine.Call, id []byte, v *fv.Vector) {
 	if x.values == nil {
 		return

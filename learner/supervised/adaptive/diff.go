@@ -13,8 +13,8 @@ import (
 type diff struct {
 	version  uint64
 	scale    scale
-	weight   float64  // of the scale
-	labels   []string // which cells refer to
+	weight   float64  // how much the scale counts in a MIX
+	labels   []string // the labels that cells refer to
 	features []feature
 }
 
@@ -130,7 +130,7 @@ func (t *Table) NewFold() engine.Fold { return &fold{} }
 type fold struct {
 	added    bool
 	version  uint64
-	scale    scale // sums, weighted, as are the next
+	scale    scale // weighted sums, as are the following fields
 	weight   float64
 	labels   labels
 	index    map[string]int

@@ -22,8 +22,7 @@ const (
 	// Up to fewLabels labels are searched for in a feature's weights without an index.
 	fewLabels = 5
 
-	// sure is the probability of the right label from which on there is nothing to
-	// learn.
+	// sure is the probability of the right label at which there is nothing left to learn.
 	sure = 0.999
 )
 
@@ -107,24 +106,24 @@ func (t *Table) Distinguish(v *fv.Vector, s *Scores, y Label) {
 }
 
 const (
-	// certain is the probability of the right label from which on LearnOdds changes nothing. It
-	// is about the lowest rate that can be learned.
+	// certain is the probability of the right label at which LearnOdds changes nothing. It is about
+	// the lowest rate that can be learned.
 	certain = 1 - 1e-5
-	// likely is the probability from which on a wrong label gets new weights.
+	// likely is the probability at which a wrong label starts to get new weights.
 	likely = 0.25
 	// sparseRate is the learning rate without numbers. The weights of categories estimate
 	// frequencies, which longer steps would make noisy.
 	sparseRate = 0.5
 )
 
-// LearnOdds learns that a vector has the label y by the log loss of the softmax of all scores,
-// so that these become log odds. Unlike Distinguish, it suits sparse data, too: a feature only
+// LearnOdds learns that a vector has the label y by the log loss of the softmax of all scores, so
+// that the scores become log odds. Unlike Distinguish, it suits sparse data, too: a feature only
 // gets weights for the right label and for those that were likely. s must be the vector's scores.
 func (t *Table) LearnOdds(v *fv.Vector, s *Scores, y Label) {
 	s.prepare(len(t.labels.names))
 	list := t.Listing()
 	s.probabilities = slices.Grow(s.probabilities[:0], len(s.sums))[:len(s.sums)]
-	odds := s.probabilities // the probabilities are these times scale
+	odds := s.probabilities // the probabilities are the odds times scale
 	wrong, squares := exponentiate(odds, s.sums, list, y)
 	scale := 1 / (odds[y] + wrong)
 	right, missed := odds[y]*scale, wrong*scale
@@ -168,7 +167,7 @@ func descend(steps []float32, odds []float64, scale, rate, total float64) {
 // It returns the sum of the odds of the wrong labels, and of their squares.
 func exponentiate(odds, scores []float64, list []Label, y Label) (wrong, squares float64) {
 	odds, top := odds[:len(scores)], scores[y]
-	if len(list) == 1 { // it competes with the next label, whose scores will start at 0
+	if len(list) == 1 { // a single label competes with a future label, whose scores will start at 0
 		top = max(top, 0)
 		wrong = fastexp.Of(-top)
 	}
@@ -187,8 +186,8 @@ func exponentiate(odds, scores []float64, list []Label, y Label) (wrong, squares
 	return wrong, squares
 }
 
-// Approach learns that the score of a vector for y should be off more than it
-// is, by squared loss. s must be the vector's scores.
+// Approach learns, by squared loss, that a vector's score for y should be higher by off. s must be
+// the vector's scores.
 func (t *Table) Approach(v *fv.Vector, s *Scores, y Label, off float64) {
 	s.prepare(len(t.labels.names))
 	total, ok := t.see(v, s, off*off)
@@ -250,7 +249,7 @@ func (t *Table) see(v *fv.Vector, s *Scores, gradient float64) (total float64, o
 	return total, total > 0
 }
 
-// accumulate adds to the sums of the features in some rows, and copies each result to seen, or
+// accumulate adds to the sums of the features in the given rows, and copies each result to seen, or
 // infinity if the feature is too small to count. On amd64, a square root in this loop would make
 // each feature wait for the previous one.
 func (t *Table) accumulate(v *fv.Vector, rows []uint32, gradient float64, seen []float32) {
@@ -278,9 +277,9 @@ func (t *Table) move(v *fv.Vector, s *Scores, create []Label) {
 	}
 }
 
-// moveComplete changes the existing weights of the features from i on, and stops after the first one
-// that lacks a weight for some label. It returns that feature, or their number, and the factor of
-// its steps. Its loops call nothing, so that their variables stay in registers.
+// moveComplete changes the existing weights of the features from i on, and stops after the first
+// one that lacks a weight for some label. It returns that feature, or the number of features, and
+// the factor of its steps. Its loops call nothing, so that their variables stay in registers.
 func (t *Table) moveComplete(v *fv.Vector, rows []uint32, steps []float32, i int) (_ int, x float32) {
 	for labels := len(t.labels.byName); i < len(rows); i++ {
 		r := t.at(rows[i])
@@ -299,7 +298,7 @@ func (t *Table) moveComplete(v *fv.Vector, rows []uint32, steps []float32, i int
 	return i, x
 }
 
-// create adds the missing weights of a feature for some labels: their steps times x.
+// create adds the missing weights of a feature for the given labels: their steps times x.
 func (s *Scores) create(w *weights, labels []Label, x float32) {
 	if len(labels) <= fewLabels {
 		for _, l := range labels {

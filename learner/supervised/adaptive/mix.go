@@ -16,8 +16,8 @@ var (
 // since the last MIX.
 type change struct {
 	base    weights // what all servers have in common
-	learned float64 // the squared gradients since then, by which a MIX weights the server
-	more    bool    // whether some of that is later than the last Diff
+	learned float64 // the squared gradients since the last MIX, by which a MIX weights this server
+	more    bool    // whether the row has learned more since the last Diff
 	sent    part    // what the last Diff has sent
 }
 

@@ -24,7 +24,7 @@ type Scores struct {
 	seen          []float32 // by feature: its sum of squared gradients
 	steps         []float32 // by label: 0 except while learning
 	active        []Label   // labels with a step
-	likely        []Label   // those of them that get new weights
+	likely        []Label   // the active labels that get new weights
 	index         cellIndex
 }
 

@@ -29,15 +29,15 @@ type Table struct {
 	labels labels
 	index  *keyindex.Index
 	blocks []*[blockRows]row
-	rows   int // in use, including row 0, which stands for unknown features
+	rows   int // the number of rows in use, including row 0, which stands for unknown features
 	scale  scale
 
 	skipped uint64 // data that were too large to learn from
 
-	// Only used in shared tables.
+	// The following fields are only used in shared tables.
 	version uint64
-	changes []*change // by row; nil if it has none
-	changed []uint32  // the rows that have one
+	changes []*change // by row; nil for an unchanged row
+	changed []uint32  // the rows that have a change
 	waiting bool      // whether the next Put may contain what was sent
 }
 
@@ -46,7 +46,7 @@ const (
 	unknown   = 0 // the row of unknown features
 )
 
-// row is a feature.
+// row holds a feature and its weights.
 type row struct {
 	key string
 	weights
@@ -135,7 +135,7 @@ func (w *weights) remove(l Label) {
 
 func (w weights) clone() weights { return weights{slices.Clone(w.cells), w.seen} }
 
-// labels assigns numbers to labels. Those of deleted labels are reused.
+// labels assigns numbers to labels. The numbers of deleted labels are reused.
 type labels struct {
 	byName  map[string]Label
 	names   []string

@@ -14,7 +14,7 @@ type bucketOrder struct {
 type bucketEntry struct {
 	hash  uint64
 	value Label
-	next  int32 // in the same bucket, or unused, or none
+	next  int32 // the next entry in the same bucket or in the free list, or none
 }
 
 const none = -1

@@ -13,14 +13,14 @@ import (
 type features struct {
 	index  *keyindex.Index
 	blocks []*[featureBlock]feature
-	count  int // numbers in use, including 0
-	active int // features that have weights
+	count  int // how many feature numbers are in use, including 0
+	active int // how many features have weights
 	text   strings.Builder
 	epoch  *epoch
 }
 
-// epoch identifies a numbering of the features: its address is unique, as it has
-// a size.
+// epoch identifies a numbering of the features by its address, which is unique because the type is
+// not zero-sized.
 type epoch struct{ _ byte }
 
 // number is the number of a feature.

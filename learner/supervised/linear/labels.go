@@ -36,8 +36,8 @@ type listing struct {
 	labels []Label // nil if they must be computed from byName
 }
 
-// insert adds a label. Its place in the list is before the one that follows in byName,
-// unless the order of all changes.
+// insert adds a label to the listing, before the label that follows it in byName, unless the whole
+// order changes.
 func (o *listing) insert(hash uint64, l Label) {
 	size := len(o.byName.heads)
 	o.byName.insert(hash, l)

@@ -1,5 +1,4 @@
-// Package linear stores the weights of linear models, by feature and label. The
-// packages in its folder store rows for searches by similarity.
+// Package linear stores the weights of linear models, by feature and label.
 package linear
 
 import (
@@ -14,8 +13,8 @@ type Options struct {
 	// Shared reports whether the table is mixed with those of other servers. It
 	// then tracks what it has learned since the last MIX.
 	Shared bool
-	// CompatibilityMode reports whether some of these servers may be of the original. The
-	// table is then mixed as there.
+	// CompatibilityMode reports whether the cluster may include servers of the original. The table
+	// is then mixed by the original's rules.
 	CompatibilityMode bool
 	// Variance reports whether every weight has a variance, which is 1 for
 	// missing entries. Otherwise, all variances are 0.
@@ -36,7 +35,7 @@ type Options struct {
 // concurrently.
 type Linear struct {
 	options   Options             // never changes, so NewFold can read it without a lock
-	width     int                 // values of an entry: 2 with variances, 1 without
+	width     int                 // the values per entry: 2 with variances, 1 without
 	unlearner unlearner.Unlearner // nil for none
 	linearState
 }
@@ -44,14 +43,14 @@ type Linear struct {
 // linearState is what a table has learned. Clear and Unpack replace it as a whole.
 type linearState struct {
 	labels      *registry
-	firstLabels []Label // 0, 1, 2, …, shared by features that have all of them
+	firstLabels []Label // the list 0, 1, 2, …, shared by the features that have all those labels
 	features    *features
-	skipped     uint64 // steps that would have made weights extreme
+	skipped     uint64 // the number of steps skipped because they would have made weights extreme
 
-	// The other fields are only used in shared tables.
+	// The remaining fields are only used in shared tables.
 	version uint64
-	changes []*change // by feature; nil if it has none
-	changed []number  // the features that have one
+	changes []*change // by feature; nil for an unchanged feature
+	changed []number  // the features that have a change
 }
 
 // NewLinear returns an empty table.

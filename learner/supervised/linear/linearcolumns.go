@@ -22,7 +22,7 @@ import (
 //   - these bytes
 //   - the number of entries, as a varint
 //
-// Those of the entries are the number of the label, as a varint, and the weights and the
+// The columns of the entries are the number of the label, as a varint, and the weights and the
 // variances, as arrays with one column for the first byte of all numbers, one for the
 // second, and so on. Columns of zeros at the end are missing.
 
@@ -78,10 +78,10 @@ func (c *columns) append(b []byte, labels []string, count, version uint64) []byt
 	return c.variances.append(c.weights.append(b))
 }
 
-// numbers are the bits of numbers.
+// numbers collects floating-point numbers as their bits.
 type numbers struct {
 	list []uint64
-	used uint64 // those that are set in any of them
+	used uint64 // the bits that are set in any of the numbers
 }
 
 func (n *numbers) add(x float64) {
@@ -105,8 +105,8 @@ func (n *numbers) append(b []byte) []byte {
 	return b
 }
 
-// inColumns reports whether a diff is in the compact format. In the other one, it starts
-// with a number.
+// inColumns reports whether a diff is in the compact format. In the original's format, a diff
+// starts with a number.
 func inColumns(r mpack.Reader) bool {
 	n, err := r.ArrayHeader()
 	return err == nil && n > 0 && r.Kind() == mpack.Array
@@ -196,12 +196,12 @@ func (diff *linearDiff) readNumbers(d *mpack.Decoder, index int) {
 	}
 }
 
-// significant is the number of bits that a rounded number has after the first one. The
-// error is less than a quarter percent.
+// significant is the number of bits that a rounded number has after the leading bit. The error is
+// less than a quarter percent.
 const significant = 8
 
 const (
-	mantissa = 52 // bits of a float64
+	mantissa = 52 // the mantissa bits of a float64
 	exponent = 1<<11 - 1
 )
 

@@ -14,9 +14,9 @@ type triple [3]float64
 // finite reports whether neither the weight nor the variance is NaN or infinite.
 func (t *triple) finite() bool { return t[0]-t[0] == 0 && t[1]-t[1] == 0 }
 
-// linearDiff is what one server has learned, or several.
+// linearDiff is what one or several servers have learned.
 type linearDiff struct {
-	count    uint64 // of servers
+	count    uint64 // the number of servers
 	version  uint64
 	labels   []string // in the order in which entries first mention them
 	features []diffFeature

@@ -18,7 +18,7 @@ import (
 // which few servers have learned about, too small.
 type LinearFold struct {
 	compatibilityMode bool // whether to average as the original does
-	diffs             int  // that make up the sum
+	diffs             int  // the number of diffs in the sum
 	count             uint64
 	version           uint64
 	labels            *numbering.Numbering
@@ -28,8 +28,8 @@ type LinearFold struct {
 }
 
 type foldFeature struct {
-	nodes uint64 // that the weights are the average of
-	round int    // the last diff that had it
+	nodes uint64 // the number of servers that the weights are the average of
+	round int    // the last diff that had the feature
 	cells []foldCell
 }
 
@@ -98,8 +98,8 @@ func (a *LinearFold) Add(diff *mpack.Reader) error {
 // absent is the contribution of a server without an entry.
 var absent = triple{0, 1, 0}
 
-// add adds a feature's entries in the present diff, which is that of some servers. labels are
-// the numbers of its labels.
+// add adds a feature's entries from the current diff, which covers the given number of servers.
+// labels maps the diff's labels to the fold's numbers.
 func (a *LinearFold) add(f *foldFeature, labels []uint32, entries []diffEntry, nodes uint64) {
 	if n := a.labels.Len(); n > len(a.places) {
 		a.places = make([]int, n+n/2)

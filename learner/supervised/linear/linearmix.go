@@ -9,7 +9,7 @@ import (
 // other features are their base.
 type change struct {
 	base weights // what all servers have in common
-	diff weights // what this server has learned since
+	diff weights // what this server has learned since the last MIX
 	sent weights // the diff as sent by Diff, during a MIX
 }
 
@@ -119,7 +119,7 @@ func (t *Linear) AppendCompact(b []byte) []byte {
 	var (
 		c       columns
 		names   []string
-		numbers = make([]uint32, len(t.labels.slots)) // in names + 1, by label
+		numbers = make([]uint32, len(t.labels.slots)) // by label: 1 + its index in names, or 0
 	)
 	for _, n := range t.changed {
 		change := t.changes[n]

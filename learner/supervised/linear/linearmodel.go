@@ -20,7 +20,7 @@ func (t *Linear) Pack(b []byte) []byte {
 		return &f.weights
 	})
 	b = t.labels.pack(b)
-	unchanged := &weights{} // one for all features, since each would be allocated
+	unchanged := &weights{} // shared by all features, to avoid an allocation for each
 	b = t.packTable(b, func(n number, _ *feature) *weights {
 		if c := t.change(n); c != nil {
 			return &c.diff
@@ -74,15 +74,14 @@ func readTriple(d *mpack.Decoder) (t triple) {
 	return t
 }
 
-// Unpack reads what Pack wrote, in this or another implementation, and returns
-// a function that replaces the table's content. Missing elements at the end are
-// empty. Unpack ignores entries of unregistered labels. In a base with
-// variances, it also ignores entries of zeros, which some implementations
-// leave, because a variance of 0 would prevent further changes. Entries that are
-// not finite would make the others useless, so it ignores these, too.
+// Unpack reads what Pack wrote, in this or another implementation, and returns a function that
+// replaces the table's content. Missing elements at the end are empty. Unpack ignores entries of
+// unregistered labels. In a base with variances, it also ignores entries of zeros, which some
+// implementations leave, because a variance of 0 would prevent further changes. Entries that are
+// not finite would make the others useless, so it ignores them, too.
 //
-// Unpack ignores the diff of a peer. It adds the diff of a file to the base if
-// the table is not shared.
+// Unpack ignores the diff of a peer. It adds the diff of a file to the base if the table is not
+// shared.
 func (t *Linear) Unpack(r *mpack.Reader, from engine.Source) (commit func(), err error) {
 	fresh := NewLinear(t.options)
 	var ids map[uint64]Label
@@ -116,7 +115,7 @@ func (t *Linear) Unpack(r *mpack.Reader, from engine.Source) (commit func(), err
 	return func() { t.linearState = fresh.linearState }, nil
 }
 
-// setAside returns a Reader of the next object and skips it.
+// setAside sets object to a Reader of the next object in r, and skips that object.
 func setAside(r, object *mpack.Reader) error {
 	b, err := r.Object()
 	*object = mpack.NewReader(b)
@@ -164,7 +163,7 @@ func (t *Linear) enterDiff(key []byte, l Label, v value) {
 	t.assign(f, l, base.plus(v))
 }
 
-// void reports whether to ignore a base entry with a value.
+// void reports whether to ignore a base entry with the value v.
 func (t *Linear) void(v value) bool {
 	return t.options.Variance && v.weight == 0 && v.variance == 0
 }

@@ -10,10 +10,9 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// Put adds a mixed diff to the base, if it is of the table's version. Put then
-// removes what was sent from the diff and keeps what was learned since. If the
-// mixed diff lacks any entry that was sent, it does not include this server's
-// diff, and nothing is removed.
+// Put adds a mixed diff to the base, if it is of the table's version. Put then removes what was
+// sent from the diff and keeps what was learned since. If the mixed diff lacks any entry that was
+// sent, it was made without this server's diff, and nothing is removed.
 func (t *Linear) Put(r *mpack.Reader) (ok bool, err error) {
 	d, err := parseDiff(r)
 	if err != nil {
@@ -217,7 +216,7 @@ func (t *Linear) insertAll(w *weights, added []diffEntry) {
 		w.labels[at] = old.labels[i]
 		w.setAt(at, old.at(i))
 	}
-	if int(w.labels[n-1]) == n-1 { // it has all labels up to there
+	if int(w.labels[n-1]) == n-1 { // the feature has all of the first n labels
 		w.labels = t.first(n)
 	}
 }

@@ -17,7 +17,7 @@ type Scores struct {
 	features []number
 	prints   []keyindex.Print
 
-	// The vector had these keys, and the features are of this epoch.
+	// keys are the keys of the scored vector, and epoch is the numbering that its feature numbers belong to.
 	keys  fv.KeyList
 	epoch *epoch
 
@@ -49,7 +49,7 @@ func (t *Linear) Score(v *fv.Vector, s *Scores) {
 	clear(s.sums)
 	if s.epoch == t.features.epoch && s.keys.Equal(v) {
 		for i, n := range s.features {
-			if n == unknown { // it may have been added since
+			if n == unknown { // the feature may have been added since the last vector
 				s.features[i] = t.features.find(s.prints[i])
 			}
 		}
@@ -83,7 +83,7 @@ func (t *Linear) score(v *fv.Vector, s *Scores, start, end int) {
 		}
 		x := v.Value(i)
 		values := f.values[:n]
-		if int(f.labels[n-1]) == n-1 { // it has all labels up to there
+		if int(f.labels[n-1]) == n-1 { // the feature has all of the first n labels
 			addProducts(sums[:n], values, x)
 			continue
 		}

@@ -25,9 +25,9 @@ func (w *weights) find(l Label) (i int, ok bool) {
 	return slices.BinarySearch(w.labels[:min(len(w.labels), int(l))], l)
 }
 
-// direct reports whether the place of a label is its number, which is so if the
-// feature has all labels before it too. This is common, and short enough for the
-// compiler to inline it where training asks first.
+// direct reports whether a label's index equals its number, as it does if the feature also has all
+// earlier labels. This common case is short enough for the compiler to inline it as training's fast
+// path.
 func (w *weights) direct(l Label) bool { return int(l) < len(w.labels) && w.labels[l] == l }
 
 func (w *weights) at(i int) value {
@@ -74,8 +74,8 @@ func (w *weights) remove(l Label) {
 	w.labels = slices.Concat(w.labels[:i], w.labels[i+1:])
 }
 
-// manyLabels is the number of labels of a feature from which on it gets memory for more,
-// so that adding them does not copy all weights each time.
+// From manyLabels labels on, a feature gets spare capacity, so that adding a label does not copy
+// all weights each time.
 const manyLabels = 256
 
 // insert inserts a label at index i, with weight 0 and variance 1.

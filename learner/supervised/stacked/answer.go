@@ -13,26 +13,26 @@ import (
 type Scratch struct {
 	// Scores are the log odds of a classifier's labels by their places, or the estimate of a regression.
 	Scores []float64
-	// Unknown reports whether the model has learned rows, but none of this one's columns.
+	// Unknown reports whether the model has learned rows, but none of this row's columns.
 	Unknown bool
 
 	features features
 	past     pastScratch
 	opinions
-	earlier   opinions         // the opinions in the memo of a prediction whose label has come
+	earlier   opinions         // the opinions in the memo of a prediction whose label has arrived
 	outputs   [experts]float64 // a regression's answers, each in the scale of the expert's own target
 	stacked   float64          // a regression's estimate without the trend
 	consulted bool             // whether the network has answered
-	duty      duty             // of the network, for a row that is learned next
+	duty      duty             // what the network does with a row that is learned next
 
-	// The rest is only reusable memory.
+	// The remaining fields are only reusable memory.
 	values  []trend.Value
 	context deep.Context
 	pass    deep.Pass
 	p       []float64
 }
 
-// Check returns the error that Ask or Begin would.
+// Check returns the error that Ask or Begin would return.
 func (m *Model) Check(row *rows.Row) error { return m.ensemble.catalog.resolve(row) }
 
 // Ask answers a row. It fails if a vector does not fit its column.
@@ -71,7 +71,7 @@ func (m *Model) prepare(row *rows.Row, s *Scratch, learns bool) error {
 	return nil
 }
 
-// consult adds the answers of the other experts, and sets the scores. all is as for blend.
+// consult adds the answers of the other experts, and sets the scores. all has the same meaning as in blend.
 func (e *ensemble) consult(s *Scratch, all bool) { e.consultWith(s, all, true) }
 
 // consultWith is like consult, but may leave out the network.
@@ -113,7 +113,7 @@ func (e *ensemble) scoreLinear(s *Scratch) {
 	}
 }
 
-// blend sets the scores. It leaves out weights of the network without a share, unless all are wanted. If
+// blend sets the scores. Unless all is set, it skips the network's experts that have no share. If
 // the network is not consulted, the linear model stands in for it.
 func (e *ensemble) blend(s *Scratch, all bool) {
 	if e.network != nil {

@@ -22,9 +22,9 @@ import "github.com/jubatus/jubatus-go/learner/supervised/stacked/selected"
 // Each special case has a test that fails without it, most of them in integration/arrival.
 
 const (
-	// promptDelay is the delay, in rows, from which on the order of the latest rows is of no use to a client.
+	// promptDelay is the label delay, in rows, at which the order of the latest rows becomes useless to a client.
 	promptDelay = 8
-	// bulkRows is the size from which on a call is taken for an import rather than a part of a stream.
+	// A call with at least bulkRows rows counts as an import rather than as part of a stream.
 	bulkRows = 64
 	// targetClasses is the number of ranges of a regression's targets whose shares are watched. With five, the
 	// ranks of a few equally frequent values are not on the borders.
@@ -32,16 +32,16 @@ const (
 
 	// burstPace is the usual pace of the experts in a burst.
 	burstPace = 0.2
-	// burstStackPace is the same for the stack.
+	// burstStackPace is the pace of the stack in a burst.
 	burstStackPace = 0.03
 	// rehearsals is how many earlier rows are learned again for each row of a burst or a probation.
 	rehearsals = 3
-	// lessonRehearsals and lessonReplays are the same in a lesson, for the linear model and for the network.
+	// lessonRehearsals and lessonReplays replace rehearsals during a lesson, for the linear model and for the network.
 	lessonRehearsals, lessonReplays = 6, 12
 	// shortRun is the longest run of one label that a classifier takes for live traffic.
 	shortRun = 8
 
-	// warmUpRows is how many rows a loaded model needs until those that it keeps can stand for the earlier ones.
+	// warmUpRows is how many rows a loaded model must learn before its reservoir can represent the earlier rows.
 	warmUpRows = 2048
 )
 
@@ -68,12 +68,12 @@ func (a *arrivals) arrive(e *ensemble, r *rehearsal, x *example, s *Scratch, cla
 	x.order = a.bursts.Add(row)
 	if x.order == selected.Burst && a.isWave(e, row) {
 		x.order = selected.Mixed
-		x.opinions = &s.opinions // earlier ones cannot show which expert has learned the wave
+		x.opinions = &s.opinions // earlier opinions cannot show which expert has learned the wave
 	}
 	inBurst := x.order == selected.Burst
 
-	// The upload of one category is a burst, too. In small calls, that needs a long run which is not a time series:
-	// there it is a season, and rehearsals would bring the levels of earlier ones back.
+	// The upload of one category is a burst, too. In small calls, it needs a long run outside of a time series: in a
+	// series, such a run is a season, and rehearsals would bring back the levels of earlier seasons.
 	if a.inUpload(e, x) {
 		longRun := x.order != selected.Series && a.upload.rows >= bulkRows
 		if row.Bulk || longRun {
@@ -81,10 +81,10 @@ func (a *arrivals) arrive(e *ensemble, r *rehearsal, x *example, s *Scratch, cla
 		}
 	}
 
-	// A lesson needs earlier rows. Synthetic ones cannot stand for those with vectors, which a loaded model thus lacks.
+	// A lesson needs earlier rows. Synthetic rows cannot replace rows with vectors, so a loaded model has none of those.
 	hasVectors := len(x.Elements) > 0
 	x.inLesson = inBurst && row.New() && !(hasVectors && r.warmUp > 0)
-	firstOfLabel := row.Count == 1 // it shows no burst yet, but would already change the labels of synthetic rows
+	firstOfLabel := row.Count == 1 // a label's first row shows no burst yet, but would already change the labels of synthetic rows
 	if (x.inLesson || firstOfLabel) && !hasVectors {
 		r.restock(e, x.random)
 	}
@@ -128,7 +128,7 @@ func (a *arrivals) burstRow(e *ensemble, x *example, s *Scratch, class int, dela
 		return row
 	}
 
-	// Times are left out. Those of a backfill advance smoothly, and would make it a series if it has no other numbers.
+	// Times are left out. A backfill's times advance smoothly, and would make it look like a series if it has no other numbers.
 	for i := range s.features.numbers {
 		if n := &s.features.numbers[i]; !n.Time {
 			row.Position += n.rank
@@ -137,7 +137,7 @@ func (a *arrivals) burstRow(e *ensemble, x *example, s *Scratch, class int, dela
 	return row
 }
 
-// expertPace returns the pace of the experts for a row of a burst, where 1 is that of other rows.
+// expertPace returns the pace of the experts for a row of a burst, relative to ordinary rows.
 func (a *arrivals) expertPace(e *ensemble, r *rehearsal, row selected.Row, probation bool) float64 {
 	// During a probation, the model is wrong about these rows, as about those of a new group. It must learn them soon.
 	if probation {
@@ -155,14 +155,14 @@ func (a *arrivals) expertPace(e *ensemble, r *rehearsal, row selected.Row, proba
 	return 1
 }
 
-// isWave reports whether the latest row of a burst counts as live traffic. A classifier resists only imports, runs of one
-// label, and new labels. Nothing distinguishes another backfill from a real surge, which it must follow at once.
+// isWave reports whether the latest row of a burst counts as live traffic. A classifier resists only imports, runs of
+// one label, and new labels. Nothing distinguishes any other backfill from a real surge, which it must follow at once.
 func (a *arrivals) isWave(e *ensemble, row selected.Row) bool {
 	return !e.regression && !row.Bulk && !row.New() && a.bursts.Run() <= shortRun
 }
 
-// labelPace is expertPace for a classifier. During the warm-up, no rehearsals balance a row. A new label may have no other
-// examples than those of its burst, so it is slowed down only then.
+// labelPace is expertPace for a classifier. During the warm-up, no rehearsals balance a row. A new label may
+// have no other examples than those of its burst, so it is slowed down only during the warm-up.
 func (a *arrivals) labelPace(r *rehearsal, row selected.Row) float64 {
 	switch {
 	case row.New() && r.warmUp > 0:

@@ -17,13 +17,13 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// tally counts the values of a column: by their kinds, of which cell.Ignored are the dropped ones, and
-// at the following indexes.
+// tally counts the values of a column by their kinds; cell.Ignored counts the dropped values.
+// Further counts are at the indexes below.
 type tally [lostAt + 1]float64
 
 const (
 	dataAt      = cell.Unknown    // the rows with a value that was learned
-	fractionsAt = cell.Weight     // numbers that were no integers
+	fractionsAt = cell.Weight     // numbers that were not integers
 	codesAt     = fractionsAt + 1 // numbers that were strings
 	crowdedAt   = codesAt + 1     // categories that found no room among the frequent values
 	lostAt      = crowdedAt + 1   // values that were not admitted as features, and features that were evicted
@@ -42,13 +42,13 @@ func (e *extent) merge(b extent) {
 type column struct {
 	last     uint64 // the catalog's number of the last row that had a value, so that a row counts once
 	numeric  int32  // its index among the columns with numbers, or -1
-	frequent int32  // its row among the frequent values, or -1
+	frequent int32  // the column's row in the table of frequent values, or -1
 	tally           // includes what the server has learned since the last MIX
 	extent
 	features [numericFeatures]uint32 // caches the features of its numbers; 0 if one has not been looked up
-	past     bool                    // whether its numbers describe the past of ids, and so are from no datum
-	counting bool                    // whether they are counts in such a past
-	reported bool                    // whether the log says that values are dropped
+	past     bool                    // whether its numbers are derived from the history of ids, rather than read from a datum
+	counting bool                    // whether those derived numbers are counts
+	reported bool                    // whether the dropping of its values has been logged
 
 	common, sent tally // the tally as of the last MIX, and as of the last diff
 }
@@ -86,9 +86,9 @@ type catalog struct {
 	// only with the stamp that they were found with.
 	stamp uint64
 
-	// These describe the row that is being observed.
-	counted uint64 // its number
-	limit   uint64 // its memory limit
+	// The following fields describe the row that is being observed.
+	counted uint64 // the row's number
+	limit   uint64 // the memory limit for the row
 	strays  int    // how many of its values found no room for a column, although their keys are not too long
 }
 
@@ -181,7 +181,7 @@ func (t *catalog) count(key *rows.Key, kind cell.Kind) *column {
 	return c
 }
 
-// countCategories counts the categories of the current row. sampled is as for addFrequent.
+// countCategories counts the categories of the current row. sampled has the same meaning as in addFrequent.
 func (t *catalog) countCategories(list []rows.Category, sampled bool) {
 	for i := range list {
 		key := list[i].Key
@@ -324,7 +324,7 @@ func (t *catalog) appendList(b []byte, declarations rows.Declarations) []byte {
 				kind = d.Kind
 			}
 			kind = cmp.Or(kind, d.Kind)
-		} else if c.tally[dataAt] > 0 && declarations.Ignores(key) { // it was learned before its array or object was declared
+		} else if c.tally[dataAt] > 0 && declarations.Ignores(key) { // the column was learned before its array or object was declared
 			kind = cell.Ignored
 		}
 		numeric := kind == cell.Number || kind == cell.Time

@@ -17,7 +17,7 @@ import (
 // drift detects rows that contradict earlier ones.
 type drift struct {
 	surprise surprise
-	// probed has the rows of the present probation, and is empty outside of one. They are in the reservoir, too, by chance.
+	// probed has the rows of the present probation, and is empty outside of a probation. Its rows may also be in the reservoir.
 	probed reservoir
 }
 
@@ -43,12 +43,12 @@ func (d *drift) contradicted(e *ensemble, r *rehearsal) bool {
 		return false
 	}
 
-	// If the inputs cannot distinguish the two, no model can fit both.
+	// If the inputs cannot distinguish the new rows from the earlier ones, no model can fit both.
 	if !e.separable(probed, earlier) {
 		return true
 	}
 
-	// Otherwise, they are a new group, unless the earlier units make them look and behave like the earlier rows.
+	// Otherwise, the new rows are a new group, unless the earlier units make them look and behave like the earlier rows.
 	converted := r.summarize(e, d.probed.rows, func(n *rows.Number) {
 		if from, to := probed.numbers[n.Key.Hash], earlier.numbers[n.Key.Hash]; from.variance() > 0 && from.differs(to) {
 			n.X = to.mean + (n.X-from.mean)/math.Sqrt(from.variance())*math.Sqrt(to.variance())
@@ -64,9 +64,9 @@ func (d *drift) beforeProbation(r *rehearsal) []keptRow {
 	})
 }
 
-// summary describes some rows.
+// summary describes a set of rows.
 type summary struct {
-	// loss is that of the averaged weights, which a probation hardly changes. Its count is the number of rows.
+	// loss is the loss of the averaged weights, which a probation hardly changes. Its count is the number of rows.
 	loss moments
 	// numbers describes each column of numbers except times, by the hash of its key.
 	numbers map[uint64]moments
@@ -77,7 +77,7 @@ type summary struct {
 	familiarity moments
 }
 
-// summarize describes some rows. convert may change their numbers, or is nil.
+// summarize describes the rows in list. convert, unless nil, may change their numbers.
 func (r *rehearsal) summarize(e *ensemble, list []keptRow, convert func(*rows.Number)) *summary {
 	all := &summary{numbers: map[uint64]moments{}, features: map[uint32]moments{}}
 	numbers := map[uint64][]float64{}
@@ -104,18 +104,18 @@ func (r *rehearsal) summarize(e *ensemble, list []keptRow, convert func(*rows.Nu
 	for key, values := range numbers {
 		all.numbers[key] = trimmed(values)
 	}
-	delete(all.features, 0) // padding
+	delete(all.features, 0) // feature 0 is padding
 	return all
 }
 
 // separable reports whether the inputs distinguish the rows of a probation from earlier ones. Times always do, so they do not count.
 func (e *ensemble) separable(probed, earlier *summary) bool {
-	// Their categories and words can be rarer.
+	// The probation's rows may have rarer categories and words.
 	if probed.familiarity.mean < earlier.familiarity.mean && probed.familiarity.differs(earlier.familiarity) {
 		return true
 	}
 
-	// A single feature can have other values. A row without it counts as 0.
+	// A single feature may have different values in the two sets. A row without the feature counts as 0.
 	for _, features := range []map[uint32]moments{probed.features, earlier.features} {
 		for id := range features {
 			a, b := probed.features[id].padded(probed.loss.count), earlier.features[id].padded(earlier.loss.count)
@@ -131,7 +131,7 @@ func (e *ensemble) separable(probed, earlier *summary) bool {
 // narrower reports whether the rows of a probation are from only some of the groups: they have more categories and words
 // in common with each other than with earlier rows.
 func (e *ensemble) narrower(probed, earlier *summary) bool {
-	const margin, chance = 0.4, 1.02 // features of a row, and a factor
+	const margin, chance = 0.4, 1.02 // margin is in features per row; chance is a factor
 	var own, others float64
 	for id, x := range probed.features {
 		if e.linear.Count(id) == 0 || e.ofTime(id) {

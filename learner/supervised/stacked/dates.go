@@ -14,9 +14,9 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// While some labels arrive sooner than others, a model hides the dates of a column of times from its experts, who still see
-// the hour and the weekday. Each server detects that in its own rows. The decision is part of the column, and so of MIX and of
-// model files.
+// While some labels arrive sooner than others, a model hides the dates of a column of times from
+// its experts, which still see the hour and the weekday. Each server detects that in its own rows.
+// The decision is part of the column, and so of MIX and of model files.
 
 // maxDelayColumns is the number of columns of times whose delays are watched.
 const maxDelayColumns = 8
@@ -28,7 +28,7 @@ type dateWatch struct {
 	log    *slog.Logger // may be nil
 }
 
-// delays are the detectors of a server.
+// delays are a server's delay detectors, one for each watched column.
 type delays []columnDelays
 
 type columnDelays struct {
@@ -36,21 +36,22 @@ type columnDelays struct {
 	delay.Detector
 }
 
-// switches returns how often the dates of a column have been hidden or shown again. Such a column has no vectors, so the
-// negated count takes the place of their shortest size. MIX keeps the minimum of that, and so the latest decision.
+// switches returns how often the dates of a column have been hidden or shown again. Such a column has no vectors, so the negated
+// count takes the place of their shortest size. MIX keeps the minimum of that field, and so the latest decision.
 func (e *extent) switches() float64 { return max(-e.shortest, 0) }
 
 // datesHidden reports whether the experts must not see the dates of a column.
 func (e *extent) datesHidden() bool { return e.shortest < 0 && int64(-e.shortest)%2 == 1 }
 
-// hasUnixTimes reports whether all numbers of a column look like times of one decade. Clients send those without a declaration.
+// hasUnixTimes reports whether all numbers of a column look like times of one decade. Clients send Unix times without a
+// declaration.
 func (e *extent) hasUnixTimes() bool {
 	const first, widest = 1e9, 1.25
 	return e.low >= first && e.high < widest*e.low && cell.LikeUnixTime(e.low) && cell.LikeUnixTime(e.high)
 }
 
-// watch gives the time of an example to the detector of its column, which has an index. It reports whether that has hidden
-// any dates, or shown them again.
+// watch passes the time of an example to the detector of the column at index. It reports whether
+// that has hidden any dates, or shown them again.
 func (w *dateWatch) watch(t *catalog, index int32, row delay.Row) (switched bool) {
 	i := slices.IndexFunc(w.delays, func(d columnDelays) bool { return d.column == index })
 	if i < 0 && len(w.delays) == maxDelayColumns {
@@ -73,7 +74,7 @@ func (w *dateWatch) watch(t *catalog, index int32, row delay.Row) (switched bool
 	return switched
 }
 
-// hide hides the dates of the column with an index, or shows them. It reports whether that is a change.
+// hide hides or shows the dates of the column at index, and reports whether that is a change.
 func (w *dateWatch) hide(t *catalog, index int32, hidden bool) bool {
 	c := &t.columns[index]
 	if c.datesHidden() == hidden {
@@ -92,8 +93,8 @@ func (w *dateWatch) hide(t *catalog, index int32, hidden bool) bool {
 	return true
 }
 
-// hides reports whether the experts must not see the numbers of a column. The counts in a history rise and fall with the labels
-// that have arrived, so they would tell the date, too.
+// hides reports whether the experts must not see the numbers of a column. The counts in a history
+// rise and fall with the labels that have arrived, so they would reveal the date, too.
 func (t *catalog) hides(c *column) bool { return t.hidden != nil && (c.counting || c.datesHidden()) }
 
 // listHidden notes the inputs that the network must ignore. Its ring has rows from before the dates were hidden, and it would

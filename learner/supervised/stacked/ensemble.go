@@ -12,7 +12,7 @@ import (
 // Other parts of a model decide which rows it learns, and how fast.
 type ensemble struct {
 	regression bool
-	count      func(label []byte) uint64 // Options.Count
+	count      func(label []byte) uint64 // see Options.Count
 
 	totals  totals
 	labels  labels
@@ -32,9 +32,9 @@ type totals struct{ all, common, sent [totalsSize]float64 }
 // The indexes of the totals.
 const (
 	rowsAt    = iota
-	numbersAt // the numbers in columns with shapes, except for the first ones if they are strays
+	numbersAt // the numbers in columns with shapes, except for early strays; see strayShare
 	weightsAt // the logarithms of the rows' weights
-	clockAt   // the rows again, but a MIX adds only those of the busiest server
+	clockAt   // the rows again, but a MIX adds only the busiest server's rows
 	strayAt   // the values for whose columns there was no room
 	skippedAt // the values that were not admitted as features
 	evictedAt // the features that were evicted
@@ -79,7 +79,7 @@ func (e *ensemble) context() deep.Context {
 	return c
 }
 
-// examplesOf returns the number of learned examples of the label with a number.
+// examplesOf returns the number of learned examples of the label with the given number.
 func (e *ensemble) examplesOf(label int) float64 {
 	return float64(e.count([]byte(e.labels.names[label])))
 }

@@ -32,7 +32,7 @@ func (m *Model) Explain(row *rows.Row, s *Scratch) (Reasons, error) {
 	return all, nil
 }
 
-// explainNetwork adds the parts of the network. That of a column is by how much the scores change without its inputs.
+// explainNetwork adds the parts of the network. A column's part is how much the scores change without its inputs.
 func (e *ensemble) explainNetwork(s *Scratch, all Reasons) {
 	whole, f := slices.Clone(s.Scores), &s.features
 	var sources []*rows.Key // the column of each input
@@ -94,7 +94,7 @@ func (e *ensemble) explainLinear(s *Scratch, all Reasons) {
 			if !s.consulted { // the linear model has stood in for the network
 				shares[which] += e.stack.shares[k+networked]
 			}
-			if e.regression && s.outputs[k] != 0 { // the features divide what the expert adds to its answer without any
+			if e.regression && s.outputs[k] != 0 { // the features share what the expert adds to its answer for an empty row
 				shares[which] *= 2 * (e.value(k, s.outputs[k]) - e.value(k, 0)) / s.outputs[k]
 			}
 		}
@@ -143,7 +143,7 @@ func reasonOf(name string) string {
 	return name
 }
 
-// Of returns the largest parts for the label at a place, less those for another one. Either may be -1.
+// Of returns the largest parts for the label at place, minus those for the label at less. Either may be -1.
 func (r Reasons) Of(place, less int) []evaluation.Feature {
 	sums := map[string]float64{}
 	for n, at := range [...]int{place, less} {

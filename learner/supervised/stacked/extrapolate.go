@@ -7,9 +7,9 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// The experts of a regression know only the range of the rows that they have learned. A least squares fit,
-// the trend, continues their answer beyond it, and takes a share of every estimate as far as it predicts better.
-// It is no member of the stack, so the stack's answer is complete for servers of 1.4.0, which have no trend.
+// The experts of a regression know only the range of the rows that they have learned. A least squares fit, the trend,
+// continues their answer beyond it, and takes a share of every estimate as far as it predicts better. The trend is not
+// a member of the stack, so the stack's answer is complete for servers of 1.4.0, which have no trend.
 
 // trendExpert is the trend with its two coefficients.
 type trendExpert struct {
@@ -21,10 +21,10 @@ type trendExpert struct {
 	robust bool
 }
 
-// share returns the trend's share of every estimate. Where the latest rows leave that open, a trend that is at least
-// as good as the stack is preferred, because the order of the rows cannot have misled it.
+// share returns the trend's share of every estimate. If the latest rows are inconclusive, a trend that is at
+// least as good as the stack is preferred, because the order of the rows cannot have misled it.
 func (t *trendExpert) share() float64 {
-	const enough = 32 // rows
+	const enough = 32 // the rows needed for a reliable share
 	c := &t.blending
 	relativeLoss := (c.yy - 2*c.xy + c.xx + 1e-9) / (c.yy + 1e-10)
 	prior := min(max(2-1.5*relativeLoss, 0), 1) * min(t.Weight()/enough, 1)
@@ -40,7 +40,7 @@ func (t *trendExpert) share() float64 {
 // reach returns the part of the slopes with which the stack's answer continues.
 func (t *trendExpert) reach() float64 { return 1 - t.damping.value(0) }
 
-// merge makes the expert a mixture in which another one has a share.
+// merge mixes other into the expert, with the given share.
 func (t *trendExpert) merge(other *trendExpert, share float64) {
 	t.Merge(&other.Fit, share)
 	t.robust = t.robust || other.robust
@@ -67,7 +67,7 @@ func (t *trendExpert) encode() []byte {
 	return b
 }
 
-// decodeTrend reverses encode. If that fails, so does the decoder from which the bytes are.
+// decodeTrend reverses encode. If that fails, it also fails from, the decoder that the bytes came from.
 func decodeTrend(from *mpack.Decoder, encoded []byte) trendExpert {
 	if len(encoded) == 0 {
 		return trendExpert{}
@@ -91,7 +91,7 @@ type coefficient struct{ xx, xy, yy float64 }
 // value returns the factor, which is the prior without any rows.
 func (c *coefficient) value(prior float64) float64 { return min(max((c.xy+prior)/(c.xx+1), 0), 1) }
 
-// learn adds two standardized numbers, and keeps a part of the past.
+// learn adds two standardized numbers, after decaying the sums by the factor keep.
 func (c *coefficient) learn(x, y, weight, keep float64) {
 	const least = 1e-30 // keeps the sums from becoming subnormal, which is slow
 	x, y = clip(x, shape.LargestError), clip(y, shape.LargestError)
@@ -126,7 +126,7 @@ func (e *ensemble) estimate(s *Scratch) float64 {
 	return e.target.Plausible((1-share)*(s.stacked+e.trend.reach()*s.beyond) + share*s.trend)
 }
 
-// learnTrend gives a row to the trend, without its wild numbers.
+// learnTrend gives a row to the trend, without its numbers that are out of reach.
 func (e *ensemble) learnTrend(x *example, s *Scratch) {
 	y, stride := x.truth.Target, e.trend.Stride()
 	// A trend learns a random sample of the rows, and multiplies their weights by stride to make up for the others.

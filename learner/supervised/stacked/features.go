@@ -22,7 +22,7 @@ const (
 	vectorLength  = 3    // the length of a typical vector
 	furthest      = 5    // the limit of a standard score
 	usualNumbers  = 16   // in rows with more numbers, all of them are scaled down
-	frequentShare = 0.25 // a column has products if this share of all rows has it
+	frequentShare = 0.25 // a column has products if at least this share of all rows has it
 )
 
 // constantHash is the hash of the feature that every row has.
@@ -42,7 +42,7 @@ type features struct {
 	inputs  deep.Inputs
 	origins []*rows.Key // the column of each category among the inputs
 	numbers []number
-	special []int // the indexes of the numbers that may have other features
+	special []int // the indexes of the numbers that may have features besides those of their shapes
 	known   bool  // whether the model has learned any of the row's columns
 	pairs   pairs
 	hashes  []uint64 // reusable memory for Prefetch
@@ -153,7 +153,7 @@ func (f *features) addCategories() {
 		}
 	}
 
-	known := 0 // unknown ones must not keep their places, which would change how sums are rounded
+	known := 0 // unknown categories must not keep their places, which would change how sums are rounded
 	for i := 0; i < len(ids) && !complete; i++ {
 		x, id := &list[i], ids[i]
 		if id == 0 && f.adds {
@@ -176,8 +176,8 @@ func (f *features) addCategories() {
 	}
 }
 
-// addInput gives a category to the network, if an earlier row had it. The network cannot tell many ids apart, so where these
-// have a history, it gets only that.
+// addInput gives a category to the network, if an earlier row had it. The network cannot tell many
+// ids apart, so for ids with a history, it gets only the history.
 func (f *features) addInput(id uint32, key *rows.Key, hash uint64) {
 	if key.HasHistory() && f.ensemble.catalog.isCrowded(key) {
 		return
@@ -228,7 +228,7 @@ func (f *features) feature(hash uint64, key *rows.Key, infix string, value []byt
 	return f.add(hash, key.Name, infix, value)
 }
 
-// essential is like feature for one that is always admitted.
+// essential is like feature for a feature that is always admitted.
 func (f *features) essential(hash uint64, key, infix string) uint32 {
 	if id := f.ensemble.linear.Index().Find(hash); id != 0 || !f.adds {
 		return id
@@ -249,7 +249,7 @@ func (f *features) addCategory(key *rows.Key, hash uint64, infix string, value [
 	}
 }
 
-// derived returns the hash of a feature that is derived from a column's values. No word has it.
+// derived returns the hash of a feature that is derived from a column's values. It differs from the hashes of words.
 func derived(key *rows.Key, n int) uint64 { return rows.Fold(uint64(n), key.Hash) }
 
 // The first numbers of the features that are derived from a time.
@@ -272,7 +272,7 @@ func (f *features) addClock(x *rows.Number, dated bool) {
 		f.addCategory(x.Key, derived(x.Key, monthFeature+int(t.Month())), "@month$", append(memory[:0], t.Month().String()...), true)
 	}
 
-	// Neighboring hours learn from each other through these.
+	// The sine and cosine let neighboring hours learn from each other.
 	sin, cos := math.Sincos((float64(t.Hour()) + float64(t.Minute())/60) * (2 * math.Pi / 24))
 	f.vectors[0].Append(f.feature(derived(x.Key, waveFeature), x.Key, "@hour_sin", nil), float32(sin*categoryValue))
 	f.vectors[0].Append(f.feature(derived(x.Key, waveFeature+1), x.Key, "@hour_cos", nil), float32(cos*categoryValue))

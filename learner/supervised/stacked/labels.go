@@ -13,7 +13,7 @@ import (
 //
 // Each index of names is either in order or in free.
 type labels struct {
-	names []string // indexed by number; empty for a free one
+	names []string // indexed by number; empty for a free number
 	order []int    // the numbers in use, sorted by their names
 	free  []int    // the unused numbers, in ascending order
 }

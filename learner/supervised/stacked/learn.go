@@ -17,7 +17,7 @@ type example struct {
 	kept      []byte     // the datum, followed by its past
 	truth     deep.Truth // with the weight as a multiple of the usual one
 	feedback  shape.Feedback
-	surprise  float64 // the loss of the ablest expert, or -1 if it had no answer
+	surprise  float64 // the loss of the expert that ablest returns, or -1 if it had no answer
 	random    uint64
 	priority  float32 // decides whether its numbers enter the samples of their columns
 	sampled   bool    // whether its values count as frequent ones in crowded columns
@@ -26,10 +26,10 @@ type example struct {
 
 	inProbation bool // whether it arrives during a probation; see contradiction.go
 
-	// These follow from how it has arrived.
+	// The following fields depend on how the row has arrived.
 	class int // the number of its label, or of the range of its target
 	order selected.Order
-	// inRun is set in a long run of one label. That cannot show a contradiction, because its rows may be selected mistakes.
+	// inRun is set in a long run of one label. Such a run cannot show a contradiction, because its rows may be selected mistakes.
 	inRun bool
 	// inLesson is set in a burst of new labels; see arrival.go.
 	inLesson bool
@@ -39,7 +39,7 @@ type example struct {
 	opinions *opinions
 }
 
-// example counts a row, whose label or target has a hash.
+// example counts a row and returns its example. truth is the hash of its label or target.
 func (m *Model) example(row *rows.Row, s *Scratch, truth uint64) example {
 	e := &m.ensemble
 	print := layers.Scramble(row.Print)
@@ -105,7 +105,7 @@ func (m *Model) LearnLabel(row *rows.Row, s *Scratch, label []byte) {
 
 // solveStack updates the shares. Within a batch, a model that is no longer young does so only for some rows.
 func (e *ensemble) solveStack(x *example) {
-	const young = 1024 // rows
+	const young = 1024 // the rows up to which a model is young
 	if x.Batch < promptDelay || e.rows() < young || uint64(e.rows())%promptDelay == 0 {
 		e.stack.solve()
 	}
@@ -117,7 +117,7 @@ func (e *ensemble) stepLabel(s *Scratch, right int, weight float64, backdated bo
 	labels := e.labels.order
 	s.p = append(s.p[:0], s.answers[0]...)
 	if len(labels) == 1 && len(e.labels.names) == 1 {
-		s.p = append(s.p, -s.p[0]) // the label to come
+		s.p = append(s.p, -s.p[0]) // a single label competes with a future second label
 	}
 	deep.Softmax(s.p)
 
@@ -127,8 +127,8 @@ func (e *ensemble) stepLabel(s *Scratch, right int, weight float64, backdated bo
 	e.linear.LearnLabel(v, labels, s.p[:len(labels)], right, weight, e.clock())
 }
 
-// ablest returns the expert that fits new rows beside old ones soonest: current weights, of the network if it has answered
-// and learns all rows.
+// ablest returns the expert that adapts to new rows fastest: the network's current weights if it
+// has answered and learns all rows, otherwise the linear model's.
 func (s *Scratch) ablest() int {
 	if s.consulted && s.duty == working {
 		return networked
@@ -147,7 +147,7 @@ func (e *ensemble) lossOf(expert int, s *Scratch, truth deep.Truth) float64 {
 	return brier(s.p, slices.Index(e.labels.order, truth.Label))
 }
 
-// brier returns the squared error of some probabilities.
+// brier returns the Brier score, the squared error of the probabilities p.
 func brier(p []float64, right int) float64 {
 	loss := 1 - 2*p[right]
 	for _, x := range p {
@@ -204,8 +204,8 @@ func (e *ensemble) fitValue(x *example) {
 	e.trend.blending.learn(t.Raw.Score(x.opinions.trend)-continued, z-continued, weight, keep)
 }
 
-// fitStack fits the stack to the opinions about a target, after some rows. It returns their earlier blend, which
-// is not limited to the range of the targets, and the weight that the row has had.
+// fitStack fits the stack to the opinions about a target, given the number of learned rows. It returns the opinions'
+// blend before the fit, which is not limited to the range of the targets, and the weight that the row has had.
 func (e *ensemble) fitStack(o *opinions, truth deep.Truth, pace, rows float64) (blend, weight float64) {
 	var sum [1]float64
 	e.stack.blend(&o.answers, sum[:])
@@ -220,8 +220,8 @@ func (e *ensemble) stepValue(s *Scratch, y, weight float64) {
 	}
 }
 
-// finish keeps a row that the linear models have learned, learns earlier ones where necessary, and makes room
-// for further ones.
+// finish keeps a row that the linear models have learned, rehearses earlier rows where necessary,
+// and makes room for further features.
 func (m *Model) finish(x *example, s *Scratch) {
 	e, r := &m.ensemble, &m.rehearsal
 

@@ -29,7 +29,7 @@ func (l *local) numbers() []*float64 {
 	return []*float64{&r.warmUp, &r.refitted, &r.fitted.Mean, &r.fitted.Deviation, &l.arrivals.upload.rows}
 }
 
-// deleteLabel forgets the label with a number, and its rows.
+// deleteLabel forgets the label with the given number, and its rows.
 func (l *local) deleteLabel(label int) {
 	l.arrivals.bursts.Delete(label)
 	l.rehearsal.reservoir.erase(label)
@@ -44,7 +44,7 @@ func (m *Model) State(s *engine.State) { s.Part(localPart{m}) }
 
 type localPart struct{ *Model }
 
-// The members of the local part in checkpoints: of format 4, of formats 5 to 9, and of later ones.
+// The number of members of the local part in checkpoints: of format 4, of formats 5 to 9, and of later ones.
 const firstMembers, membersWithoutDelays, localMembers = 4, 10, 12
 
 // Pack appends [surprise, fingerprints, their counts, network, bursts, reservoir, rows of the probation,
@@ -74,7 +74,7 @@ func (m localPart) Unpack(r *mpack.Reader, _ engine.Source) (commit func(), err 
 	if members > firstMembers {
 		l.drift.surprise = readSurprise(d)
 	} else {
-		d.Skip() // the means of another loss
+		d.Skip() // the old format has the means of a different loss here
 	}
 	prints, counts := flat.Read[uint32](d), flat.Read[uint64](d)
 	if flat.Require(d, len(counts) == 3 && (len(prints) == 0 || len(prints) == recentPrints)) {

@@ -10,7 +10,7 @@ import (
 )
 
 // lookahead implements calls.Lookahead for one batch. Most categories are rare, so learning would wait first for
-// their slots in the index, and then for their weights. With a replica of the index, the goroutine that types
+// their slots in the index, and then for their weights. With a replica of the index, the goroutine that parses
 // the rows finds their features, and the weights can be loaded while the previous row is learned.
 //
 // No result depends on how far the replica lags, because the model looks up what it has not found.
@@ -20,7 +20,7 @@ type lookahead struct {
 	hashes []uint64
 }
 
-// NewLookahead returns one for a typed batch.
+// NewLookahead returns a lookahead for a typed batch.
 func (m *Model) NewLookahead() calls.Lookahead { return &lookahead{model: m} }
 
 // Begin implements calls.Lookahead.
@@ -50,7 +50,7 @@ func (l *lookahead) Prefetch(next *rows.Row) {
 // End implements calls.Lookahead.
 func (l *lookahead) End() { l.model.ensemble.linear.Fill(&l.update) }
 
-// resolved reports whether a row has the numbers of its features, and no eviction has changed these since.
+// resolved reports whether a row has the numbers of its features, and no eviction has changed those numbers since.
 func (e *ensemble) resolved(row *rows.Row) bool {
 	return row.Numbering != 0 && row.Numbering == e.linear.Index().Numbering()
 }

@@ -9,13 +9,13 @@ import (
 // instead of misreading them.
 const ngramsMark, historyMark = "ngrams", "history"
 
-// marks are those of a model or a diff.
+// marks are the options that a model or a diff is marked with.
 type marks struct {
 	ngrams  bool
 	history bool // the subjects and the history are two further elements at the end
 }
 
-// marks returns those of the model's packed form and its diffs.
+// marks returns the marks of the model's packed form and its diffs.
 func (m *Model) marks() marks {
 	return marks{ngrams: m.hadNGrams || m.options.Declarations.Load().HasNGrams(), history: !m.past.Empty()}
 }

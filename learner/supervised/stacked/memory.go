@@ -13,21 +13,21 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/outcome"
 )
 
-// A model stays within a limit by admitting fewer features, and by evicting those of least use. Its size is
-// computed, not measured, and each row has the limit of the time when it was learned, so replay repeats all
-// decisions. In a cluster, a server proposes an eviction in its diff, and all servers make it with the result.
+// A model stays within a limit by admitting fewer features, and by evicting those of least use. Its size is computed,
+// not measured, and each row has the limit of the time when it was learned, so a replay makes the same decisions. In a
+// cluster, a server proposes an eviction in its diff, and all servers carry it out when they get the result.
 
-// The marks are shares of the memory for features.
+// The watermarks are shares of the memory for features.
 const (
 	largeMark = 1.0 / 2 // above it, new features are only admitted by chance
 	lowMark   = 5.0 / 8 // an eviction leaves this much
 	highMark  = 7.0 / 8 // above it, features are evicted
 
-	// A model also counts as large until the next MIX if the other servers together would have to add this many
-	// bytes for one server's new features. A flood of rare words or ids would otherwise take most of their time.
+	// A model also counts as large until the next MIX if the other servers together would have to add floodBytes for
+	// one server's new features. A flood of rare words or ids would otherwise take most of their time.
 	floodBytes = 4 << 20
 
-	admissionOdds = 4 // a large model admits one of this many occurrences of unknown features
+	admissionOdds = 4 // a large model admits 1/admissionOdds of the occurrences of unknown features
 )
 
 // What other parts may need, in bytes.
@@ -41,8 +41,8 @@ const (
 
 // budget keeps a model within its memory limit.
 type budget struct {
-	// limit is the most bytes that the model may have, or 0 for any. A row is learned with its own limit instead, which a
-	// journal records.
+	// limit is the most bytes that the model may have, or 0 for no limit. A row is learned with its
+	// own limit instead, which a journal records.
 	limit    uint64
 	growth   growth
 	evicting bool         // set by the first eviction, so that only that one is logged
@@ -58,7 +58,8 @@ type growth struct {
 // usable returns the part of a limit that is for columns and features.
 func usable(limit uint64) float64 { return float64(limit - min(limit/2, reserveBytes)) }
 
-// historyRoom returns the bytes for the history of ids, where 0 means any. As much again is left for spare capacity and for copies.
+// historyRoom returns the bytes for the history of ids, where 0 means no limit. As much again is left for spare capacity and for
+// copies.
 func historyRoom(limit uint64) float64 { return usable(limit) / 6 }
 
 func (t *catalog) bytes() float64 {
@@ -91,7 +92,7 @@ func (b *budget) spread(e *ensemble) float64 {
 
 // admission decides which unknown features of a row are added. The zero value admits none.
 type admission struct {
-	odds uint64 // one in this many is admitted; 0 means none
+	odds uint64 // one in this many features is admitted; 0 means none
 	seed uint64
 }
 
@@ -122,8 +123,8 @@ func (b *budget) cutoff(s *state, limit uint64) linear.Rank {
 	return s.ensemble.linear.Cutoff(int((share-lowMark)*room), 1+int(b.growth.peers))
 }
 
-// evict removes the features below a rank, and counts them in their columns. In a cluster, all servers do that
-// at the same point, so it is no part of their diffs.
+// evict removes the features below a rank, and counts them in their columns. In a cluster, all
+// servers do that at the same point, so it is not part of their diffs.
 func (b *budget) evict(e *ensemble, cutoff linear.Rank) {
 	if cutoff == 0 {
 		return
@@ -152,8 +153,8 @@ func (b *budget) evict(e *ensemble, cutoff linear.Rank) {
 	}
 }
 
-// owner returns the column of a feature's name, or nil. A key may itself contain the characters that end it, so the longest
-// known one counts.
+// owner returns the column of a feature's name, or nil. A key may itself contain the characters
+// that end it, so the longest known key counts.
 func (t *catalog) owner(name []byte) *column {
 	for end := bytes.LastIndexAny(name, "$@["); end >= 0; end = bytes.LastIndexAny(name[:end], "$@[") {
 		if i, ok := t.numbers[string(name[:end])]; ok {
@@ -176,7 +177,7 @@ func (e *ensemble) skip(keys []*rows.Key) {
 	}
 }
 
-// SetLimit sets the bytes that the model may have; 0 means any. It must be called before the model is used.
+// SetLimit sets the bytes that the model may have; 0 means no limit. It must be called before the model is used.
 func (m *Model) SetLimit(bytes uint64) { m.budget.limit = bytes }
 
 // Overflow returns an error if the labels, which are never evicted, take too much of the limit.

@@ -13,8 +13,8 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// diff is what one server, or all, have learned since the last MIX. Its totals and tallies are increments, while its stack and
-// trend are whole ones, which a fold averages by the servers' rows.
+// diff is what one server, or all, have learned since the last MIX. Its totals and tallies are increments,
+// while its stack and trend are complete states, which a fold averages by the servers' rows.
 type diff struct {
 	version uint64
 	nodes   uint32
@@ -30,7 +30,7 @@ type diff struct {
 
 	marks    marks
 	subjects subjects
-	history  *history.Diff // nil without its mark
+	history  *history.Diff // nil unless the diff has the history mark
 }
 
 type columnDiff struct {
@@ -153,15 +153,15 @@ func (m *Model) Diff(b []byte) []byte {
 	return x.append(b)
 }
 
-// add adds other counts, times a sign.
+// add adds other to counts, times a sign.
 func add(counts, other []float64, sign float64) {
 	for i := range counts {
 		counts[i] += sign * other[i]
 	}
 }
 
-// advance adds the result of a MIX to the common counts. It sets all to these plus the server's own counts that the result lacks,
-// and reports whether there are none. included is whether the result has the server's last diff.
+// advance adds the result of a MIX to the common counts. It sets all to the common counts plus the server's own counts that the
+// result lacks, and reports whether there are no such counts. included is whether the result has the server's last diff.
 func advance(all, common, sent, result []float64, included bool) (settled bool) {
 	if !included {
 		sent = common
@@ -190,7 +190,7 @@ func (m *Model) put(r *mpack.Reader, sole *shapes) (ok bool, err error) {
 	settled := advance(t.all[:], t.common[:], t.sent[:], result.totals[:], included)
 	m.putShapes(result, soleContributor{sole, isOwn}, included, settled)
 
-	// Take the trend, the stack and the experts. A server that has learned since its own result has later ones.
+	// Take the trend, the stack and the experts from the result, unless the server has learned more since sending it.
 	ahead := isOwn && !settled
 	if result.trend.Ready() && !ahead {
 		e.trend = result.trend
@@ -200,7 +200,7 @@ func (m *Model) put(r *mpack.Reader, sole *shapes) (ok bool, err error) {
 	}
 	m.putPast(result, included, ahead)
 	numbers := m.admit(&result.labels)
-	// The weights of a single label are its odds against the next one, which servers must agree on first.
+	// The weights of a single label are its odds against the next label, which servers must agree on first.
 	if e.regression || result.linear.Wide() || len(result.labels.order) > 1 {
 		e.linear.Put(result.linear, numbers, included, func() {
 			m.budget.evict(e, result.cutoff)
@@ -266,7 +266,7 @@ func (m *Model) putShapes(result *diff, sole soleContributor, included, settled 
 	e.catalog.listHidden()
 }
 
-// admit adds the labels of a result, and returns the own number for each, or nil for a regression.
+// admit adds the labels of a result, and returns the local number for each, or nil for a regression.
 func (m *Model) admit(other *labels) []int {
 	if m.ensemble.regression {
 		return nil
@@ -305,8 +305,8 @@ type fold struct {
 
 	trendRows float64 // the rows of the diffs that have a trend
 
-	contributors int     // the diffs that have rows
-	shapes       *shapes // of the last of these
+	contributors int     // the number of diffs that have rows
+	shapes       *shapes // the shapes of the last diff that has rows
 	busiest      float64 // the most rows of a diff with a history; the sum has its subjects
 }
 

@@ -31,7 +31,7 @@ func Wanted(cfg *config.Value) bool {
 type Options struct {
 	Declarations *rows.Source
 	Regression   bool
-	Linear       bool // whether there is no network
+	Linear       bool // whether the model has no network
 	Shared       bool // whether the model takes part in MIX
 	Log          *slog.Logger
 
@@ -43,8 +43,8 @@ type Options struct {
 	Admit func(labels []string) func(label []byte) bool
 }
 
-// Configure returns the options in a configuration that is wanted. more reads other members of its
-// parameter. Errors are those of package config.
+// Configure returns the options in a configuration for which Wanted is true. more reads other
+// members of its parameter. Errors are those of package config.
 func Configure(cfg *config.Value, env engine.Env, more func(parameter *config.Reader)) (o Options, err error) {
 	o.Shared, o.Log = env.Cluster, env.Log
 	declarations, err := rows.Declare(cfg)
@@ -75,7 +75,7 @@ type Model struct {
 	kept    []byte         // reusable memory for the row that is being learned, with its past
 	replica linear.Replica // belongs to the goroutine that fills typed batches, which does not lock the model
 
-	version uint64   // the number of results of MIX that the model has received
+	version uint64   // the number of MIX results that the model has received
 	waiting bool     // whether the next result of a MIX has the last diff
 	deleted []string // the labels that the last diff had, but the model has no longer
 }
@@ -91,7 +91,7 @@ type state struct {
 // New returns a model that has learned nothing.
 func New(o Options) *Model {
 	m := &Model{options: o, frequent: shared.New(columns.Frequents), budget: budget{log: o.Log}}
-	m.frequent.AssumeIncluded = true // the replay of an earlier release's journal adds rows that its MIX results lack
+	m.frequent.AssumeIncluded = true // replaying an earlier release's journal adds rows that the journaled MIX results lack
 	m.state = m.empty()
 	return m
 }
@@ -157,8 +157,8 @@ func (m *Model) DeleteLabel(label []byte) bool {
 	return true
 }
 
-// Settle lets the network learn its latest rows some more times, because no others will come. One that has
-// not proved better than the linear model would only learn their noise.
+// Settle lets the network learn its latest rows a few more times, because no further rows will
+// come. A network that has not proved better than the linear model would only learn their noise.
 func (m *Model) Settle() {
 	e := &m.ensemble
 	if e.network != nil && e.stack.networkShare() > 0.5 {
@@ -188,7 +188,7 @@ func (m *Model) Declare(cfg *config.Value) (use func(), err error) {
 // Empty implements declarations.Reader.
 func (m *Model) Empty() bool { return m.ensemble.rows() == 0 }
 
-// HasLearned reports whether a row had a key. By this method, a server knows that declarations may be guessed.
+// HasLearned reports whether a row had a key. The presence of this method signals to the server that declarations may be guessed.
 func (m *Model) HasLearned(key string) bool {
 	_, ok := m.ensemble.catalog.numbers[key]
 	return ok

@@ -6,7 +6,7 @@ import "slices"
 // sum of the squared distances from the mean.
 type moments struct{ count, mean, squares float64 }
 
-// trimmed sorts some numbers, and returns their moments without the lowest and the highest tenth.
+// trimmed sorts the values, and returns their moments without the lowest and the highest tenth.
 func trimmed(values []float64) (m moments) {
 	slices.Sort(values)
 	for _, x := range values[len(values)/10 : len(values)-len(values)/10] {
@@ -24,7 +24,7 @@ func (m moments) with(x float64) moments {
 	return m
 }
 
-// padded returns the moments with as many zeros as make up a count.
+// padded returns the moments after adding zeros until there are count numbers.
 func (m moments) padded(count float64) moments {
 	if count <= m.count {
 		return m
@@ -35,7 +35,8 @@ func (m moments) padded(count float64) moments {
 
 func (m moments) variance() float64 { return m.squares / max(m.count, 1) }
 
-// differs reports whether two means are far apart for their variances. By chance, those of a hundred numbers are not.
+// differs reports whether two means are far apart for their variances. Chance alone does not make the means of a hundred numbers
+// differ that much.
 func (m moments) differs(other moments) bool {
 	distance := m.mean - other.mean
 	return distance*distance > (m.variance()+other.variance())/4

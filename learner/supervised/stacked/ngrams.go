@@ -6,8 +6,8 @@ import (
 	"github.com/jubatus/jubatus-go/learner/features/rows"
 )
 
-// The words, the pairs and the sequences of a short text are each scaled to one of these shares of the length that its
-// words would have alone. Together they are about as long.
+// The words, the pairs and the sequences of a short text are each scaled to one of these shares of
+// the length that its words would have alone. Together they have about the original length.
 const wordShare, pairShare, sequenceShare = 0.5, 0.5, 0.75
 
 // wordFactor returns how much the words of a cell are scaled down in favor of its n-grams. It is 1 if there are none.
@@ -19,8 +19,8 @@ func (f *features) addNGrams(g *rows.NGrams) {
 	f.addNGramGroup(g.Key, g.Sequences, "@chars$", sequenceShare*float64(g.Share))
 }
 
-// addNGramGroup adds some n-grams, and scales them together. Unlike words, they are not weighted by their rarity, which would
-// favor those of typos and names. Unknown ones do not weaken the others.
+// addNGramGroup adds a group of n-grams, and scales them together. Unlike words, they are not weighted by
+// their rarity, which would favor those of typos and names. Unknown ones do not weaken the others.
 func (f *features) addNGramGroup(key *rows.Key, span rows.Span, infix string, share float64) {
 	v, list := &f.vectors[0], f.row.Words[span.From:span.To]
 	f.hashes = f.hashes[:0]

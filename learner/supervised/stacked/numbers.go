@@ -15,8 +15,8 @@ const (
 	scoreFeature   = iota // the standard score
 	presentFeature        // constant; it exists only if some rows lack the column
 	belowFeature          // marks an outlier below the fences
-	aboveFeature          // marks an outlier above them
-	knotFeature           // the first of knots+1, of which a rank activates the two nearest
+	aboveFeature          // marks an outlier above the fences
+	knotFeature           // the first of knots+1 features, of which a rank activates the two nearest
 
 	knots           = 12
 	numericFeatures = knotFeature + knots + 1
@@ -32,7 +32,7 @@ type number struct {
 	rank   float64
 	bin    int
 
-	input float64 // what the experts see of it
+	input float64 // the value that the experts see
 	// For the trend, known is the nearest number in the range of its column, and beyond is the part of the rest that counts.
 	known, beyond float64
 }
@@ -53,7 +53,7 @@ func (n *number) divide(robust, isQuery bool) {
 	n.beyond = min(max(n.X, low), high) - n.known
 
 	// At the end of a long tail, the slope rests on a few rows, and a still larger number is often a mistake.
-	const longTail = 4 // standard deviations
+	const longTail = 4 // in standard deviations
 	if robust && math.Abs(n.shape.Raw.Score(n.known)) > longTail {
 		n.beyond = clip(n.beyond, (n.shape.Most-n.shape.Least)/4)
 	}
@@ -76,10 +76,10 @@ type pairs struct {
 	cached []*rows.Key
 	ids    []uint32
 	stamp  uint64
-	known  int // the number of the model's features at that time, if some of the ids were unknown; otherwise 0
+	known  int // the model's number of features when ids were looked up, if any were unknown; otherwise 0
 }
 
-// placeNumbers finds the shapes and the ranks of the row's numbers. In a loop of their own, the searches overlap.
+// placeNumbers finds the shapes and the ranks of the row's numbers. A separate loop lets the processor overlap the searches.
 func (f *features) placeNumbers() {
 	t, list := &f.ensemble.catalog, f.row.Numbers
 	placed, count := slices.Grow(f.numbers[:0], len(list))[:len(list)], 0
@@ -146,9 +146,9 @@ func clip(x, limit float64) float64 {
 // scores come first, because only they differ between the models of a regression.
 func (f *features) addNumbers() {
 	const (
-		furthestFactor = 2.5 // standard deviations in products
-		furthestAmount = 100 // the same in a regression, whose target may grow with a number
-		mostFeatures   = 5   // of a number
+		furthestFactor = 2.5 // the limit of a factor in products, in standard deviations
+		furthestAmount = 100 // the limit of a standard score in a regression, whose target may grow with a number
+		mostFeatures   = 5   // the most features of one number
 	)
 	e, p, v := f.ensemble, &f.pairs, &f.vectors[0]
 	rows := e.rows()
@@ -218,7 +218,7 @@ func (f *features) addNumbers() {
 
 	for i := 0; i < len(f.numbers) && e.network != nil; i++ {
 		n := &f.numbers[i]
-		if n.column.counting { // the network would gain little for its time
+		if n.column.counting { // counts would cost the network more time than they are worth
 			continue
 		}
 		f.inputs.Columns = append(f.inputs.Columns, uint32(n.column.numeric))

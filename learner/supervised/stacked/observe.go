@@ -26,10 +26,10 @@ func (m *Model) observe(x *example, s *Scratch) (reshaped bool) {
 
 	t.countCategories(x.Categories, x.sampled)
 
-	// placed has those of the row's numbers whose bins are known from its features, in the same order.
+	// placed has the row's numbers whose bins are known from its features, in the same order.
 	placed := s.features.numbers
 	change := shape.Unchanged
-	numbers, seen := 0.0, 0.0 // in this row, and in its columns so far
+	numbers, seen := 0.0, 0.0 // the count of numbers in this row, and in its columns so far
 	for i := range x.Numbers {
 		n, kind := &x.Numbers[i], cell.Number
 		if n.Time {
@@ -57,7 +57,7 @@ func (m *Model) observe(x *example, s *Scratch) (reshaped bool) {
 			m.rehearsal.misfit = m.rehearsal.misfit || switched
 		}
 		if len(placed) > 0 && placed[0].Number == n {
-			reshaped = reshaped || placed[0].beyond != 0 // the range now includes it
+			reshaped = reshaped || placed[0].beyond != 0 // the column's range now includes the number
 			bin = placed[0].bin
 			placed = placed[1:]
 		}
@@ -68,7 +68,7 @@ func (m *Model) observe(x *example, s *Scratch) (reshaped bool) {
 		}
 	}
 
-	// The first number that counts enlarges the constant of all rows, so a stray one must not.
+	// The first number that counts enlarges the constant of all rows, so a stray number must not count.
 	if all[numbersAt] > 0 || seen >= strayShare*e.rows() {
 		all[numbersAt] += numbers
 	}

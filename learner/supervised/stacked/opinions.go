@@ -20,15 +20,15 @@ type opinions struct {
 	trend, beyond float64
 }
 
-// overshoot returns beyond in deviations of a scale, whose deviation must not be 0.
+// overshoot returns the field beyond in deviations of scale, whose deviation must not be 0.
 func (o *opinions) overshoot(scale *shape.Scale) float64 {
 	return clip(o.beyond/scale.Deviation, shape.LargestError)
 }
 
-// maxOpinionLabels limits the labels of a classifier whose predictions keep opinions, which take 16 bytes for each.
+// maxOpinionLabels limits the labels of a classifier whose predictions keep opinions, which take 16 bytes for each label.
 const maxOpinionLabels = 64
 
-// Predict is like Ask for a row whose label comes later. It returns the row's Memo for then:
+// Predict is like Ask for a row whose label comes later. It returns the row's Memo, to be kept until then:
 // [rows, hash of the labels, answers, scale and trend of a regression], followed by the row's past.
 func (m *Model) Predict(row *rows.Row, s *Scratch) (memo []byte, err error) {
 	e := &m.ensemble
@@ -92,8 +92,8 @@ func (e *ensemble) remember(memo []byte, s *Scratch) (o *opinions, delay float64
 		flat.Fill(d, values[:], math.MaxFloat64)
 	}
 
-	// A negative delay means that the model was replaced. And one that has since learned much of what it knows has other
-	// strengths by now.
+	// A negative delay means that the model was replaced. And if the model has since learned much
+	// of what it knows, its experts have different strengths by now.
 	n := len(s.Scores)
 	delay = e.rows() - learned
 	outdated := delay < 0 || learned < 2*delay+2

@@ -57,8 +57,8 @@ func (m *Model) Pack(b []byte) []byte {
 	return b
 }
 
-// Unpack implements engine.Part. Samples and the weights of the network keep what a peer has learned
-// since the last MIX. The next one has that, too, and does not count it again.
+// Unpack implements engine.Part. Samples and the weights of the network keep what a peer has
+// learned since the last MIX. The next MIX includes that, too, and does not count it again.
 func (m *Model) Unpack(r *mpack.Reader, from engine.Source) (commit func(), err error) {
 	o, s := &m.options, m.empty()
 	e := &s.ensemble

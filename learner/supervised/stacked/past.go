@@ -15,16 +15,16 @@ import (
 // before the model knows the row's label, and are then kept with the row, in a waiting prediction and in the reservoir.
 // Computed again later, they would contain later labels, and even the row's own.
 
-// pastInfix separates the key of a column of ids from the rest of the key of such a number.
+// pastInfix separates the key of a column of ids from the rest of the key of a number in its past.
 const pastInfix = "@history$"
 
-// isPast reports whether a key or the name of a feature is of the past of an id.
+// isPast reports whether a key or the name of a feature belongs to the past of an id.
 func isPast(name string) bool { return strings.Contains(name, pastInfix) }
 
 // isCount reports whether a key is that of a count in a past.
 func isCount(key string) bool { return strings.Contains(key, pastInfix+"count") }
 
-// spanNames are those of the half-lives in keys.
+// spanNames are the names of the half-lives in keys.
 var spanNames = [history.Spans]string{"_3h", "_2d", "_30d", "_480d"}
 
 // maxIDs is the number of ids in a row that have a history.
@@ -59,8 +59,8 @@ func idsOf(row *rows.Row) iter.Seq[*rows.Category] {
 	}
 }
 
-// addPast gives a row its past, unless it has one: that of its prediction, or else the present one. A row that is learned
-// a second time gets an empty one, because the present one has its label.
+// addPast gives a row its past, unless it has one: that of its prediction, or else the present one. A row
+// that is learned a second time gets an empty past, because the current past includes its label.
 func (m *Model) addPast(row *rows.Row, s *pastScratch, learns bool) {
 	if !row.HasIDs || row.Extended {
 		return
@@ -98,7 +98,7 @@ func (p *past) describeID(e *ensemble, c *rows.Category, row *rows.Row, s *pastS
 		return
 	}
 
-	// Unless an id is busy, its latest hours would only repeat its last example.
+	// Unless an id is busy, the shortest span would only repeat its last example.
 	const busy = 2
 	shortest := history.Days
 	if counts[history.Hours] >= busy {
@@ -138,7 +138,7 @@ func (p *past) describeID(e *ensemble, c *rows.Category, row *rows.Row, s *pastS
 func (s *pastScratch) add(parts pastKey, x float64) {
 	const (
 		largest  = 1e14    // a larger number would be read as an id
-		keptKeys = 1 << 10 // labels and columns may come and go
+		keptKeys = 1 << 10 // limits the cached keys, because labels and columns may come and go
 	)
 	key := s.keys[parts]
 	if key == nil {

@@ -22,12 +22,12 @@ type rehearsal struct {
 
 	// misfit is set while the weights have yet to be refitted to a shape that has moved.
 	misfit bool
-	// fitted is the scale of the targets for which the weights are right: that before the present burst, or at its last refit.
+	// fitted is the scale of the targets that the weights fit: the scale before the present burst, or at its last refit.
 	fitted shape.Scale
 	// refitted is the used part of refitBudget. Each refit adds its rows, and each new row takes one away.
 	refitted float64
 
-	// The rest is only reusable memory.
+	// The remaining fields are only reusable memory.
 	reader  *rows.Reader
 	row     rows.Row
 	scratch Scratch
@@ -50,8 +50,8 @@ func (r *rehearsal) keep(e *ensemble, x *example, s *Scratch) {
 	}
 }
 
-// recall yields the truths of some kept rows, each with a scratch that has the answers of the linear models.
-// convert may change their numbers, or is nil.
+// recall yields the truths of the kept rows in list, each with a scratch that has the answers of
+// the linear models. convert, unless nil, may change their numbers.
 func (r *rehearsal) recall(e *ensemble, list iter.Seq[keptRow], convert func(*rows.Number)) iter.Seq2[deep.Truth, *Scratch] {
 	return func(yield func(deep.Truth, *Scratch) bool) {
 		for kept := range list {
@@ -92,7 +92,7 @@ func (r *rehearsal) rehearse(e *ensemble, n int, seed uint64) {
 	}
 }
 
-// rehearseLesson lets both experts learn earlier rows again, after they have learned one of a lesson with a scratch.
+// rehearseLesson lets both experts rehearse earlier rows after they have learned x, a row of a lesson.
 func (r *rehearsal) rehearseLesson(e *ensemble, x *example, s *Scratch) {
 	for truth, kept := range r.recall(e, r.reservoir.sample(lessonRehearsals, x.random), nil) {
 		e.stepLabel(kept, slices.Index(e.labels.order, truth.Label), truth.Weight, true)
@@ -103,10 +103,10 @@ func (r *rehearsal) rehearseLesson(e *ensemble, x *example, s *Scratch) {
 	}
 }
 
-// refitBudget is by how many rows those of refits may outnumber the new ones.
+// refitBudget is by how many rows the rows of refits may outnumber the new rows.
 const refitBudget = 8192
 
-// A refit needs the fewest of these rows in the reservoir, and uses no more than the most.
+// A refit needs at least fewestRefitRows in the reservoir, and uses at most mostRefitRows.
 const fewestRefitRows, mostRefitRows = 128, 1024
 
 // refit adapts the weights to shapes that have moved, by learning earlier rows again. Without that, the answers
@@ -141,11 +141,11 @@ func (r *rehearsal) refit(e *ensemble, order selected.Order, seed uint64) {
 	}
 	r.rehearse(e, 2*n, seed)
 
-	// Refit the stack. That of a classifier stays, because rows that the experts know would make it overconfident.
+	// Refit the stack. A classifier's stack stays, because rows that the experts know would make it overconfident.
 	if e.target.Raw.Deviation == 0 {
 		return
 	}
-	e.stack.fade(0) // its sums are in the earlier scale
+	e.stack.fade(0) // the stack's sums are in the earlier scale
 	age := 1.0
 	for truth, s := range r.recall(e, r.reservoir.sample(n/4, ^seed), nil) {
 		e.consult(s, true)
@@ -158,7 +158,7 @@ func (r *rehearsal) refit(e *ensemble, order selected.Order, seed uint64) {
 // scaleHasShifted reports whether the scale of the targets has moved so far since the last fit that the estimates suffer: by
 // at least half of their usual error. The trend does not depend on that scale, so its share of the estimates does not count.
 func (r *rehearsal) scaleHasShifted(e *ensemble) bool {
-	const negligible = 0.03 // deviations
+	const negligible = 0.03 // in deviations of the targets
 	shift := e.target.Raw.Distance(&r.fitted) * (1 - e.trend.share())
 	return shift > negligible && 4*shift*shift > e.stack.noise
 }

@@ -9,7 +9,7 @@ type repeats struct {
 	// of the row's fingerprint, and in its lowest byte a hash of the label or target.
 	prints []uint32
 
-	// streak counts the latest rows without a break that were in the table with the same label or target.
+	// streak counts the latest consecutive rows that were in the table with the same label or target.
 	streak uint64
 
 	// rows counts all rows, but only some of those in a further pass. fresh counts the rows that were not in the table.
@@ -18,10 +18,10 @@ type repeats struct {
 
 const (
 	recentPrints = 1 << 14
-	chance       = 8 // the shortest streak that is no coincidence
+	chance       = 8 // the shortest streak that is not a coincidence
 )
 
-// truthBits are those of an entry that are from the label or target.
+// truthBits are the bits of an entry that come from the label or target.
 const truthBits = 0xff
 
 // has reports whether a row with a fingerprint was learned lately, although rows are mostly different.
@@ -36,11 +36,11 @@ func (r *repeats) mostlyDifferent() bool { return 2*r.fresh >= r.rows }
 
 // add records a row, given its fingerprint and a hash of its label or target.
 //
-// It reports whether the row is a duplicate: it is known, like a fifth to four fifths of all rows. Fewer do little harm, and
-// with more, queries will be known, too.
+// It reports whether the row is a duplicate: it is known, and so are 20 to 80 % of all rows. Fewer duplicates
+// do little harm, and with more, queries will be known, too.
 //
-// It also reports whether the row belongs to a further pass over the same data: many in a row were known with their labels or
-// targets, although rows are mostly different. Such a row is always a duplicate.
+// It also reports whether the row belongs to a further pass over the same data: many consecutive rows were
+// known with their labels or targets, although rows are mostly different. Such a row is always a duplicate.
 func (r *repeats) add(print, truth uint64) (duplicate, pass bool) {
 	if len(r.prints) == 0 {
 		r.prints = make([]uint32, recentPrints)

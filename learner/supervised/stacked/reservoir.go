@@ -23,17 +23,17 @@ const (
 // It never has more than reservoirRows rows or reservoirBytes bytes.
 type reservoir struct {
 	rows    []keptRow
-	bytes   int    // the total length of their data
+	bytes   int    // the total length of the rows' data
 	offered uint64 // how many rows it was offered, but at most reservoirSpan
 }
 
-// keptRow is an encoded datum, which its past may follow, with its label or target.
+// keptRow is an encoded datum, optionally followed by its past, with its label or target.
 type keptRow struct {
 	datum []byte
 	deep.Truth
 }
 
-// offer adds a row by chance, and drops random ones to make room for it.
+// offer adds a row with some probability, and drops random rows to make room for it.
 func (r *reservoir) offer(datum []byte, truth deep.Truth, random uint64) {
 	if len(datum) == 0 || len(datum) > reservoirBytes/64 {
 		return
@@ -66,7 +66,7 @@ func (r *reservoir) add(datum []byte, truth deep.Truth) {
 	r.bytes += len(datum)
 }
 
-// draw returns one of the rows, of which there must be some.
+// draw returns a random row. The reservoir must not be empty.
 func (r *reservoir) draw(random uint64) *keptRow { return &r.rows[random%uint64(len(r.rows))] }
 
 // sample yields n random rows, unless there are none.

@@ -6,21 +6,21 @@ import "github.com/jubatus/jubatus-go/learner/kernels/layers"
 // that has had its chance, and has little share in the answers, learns only a sample of the rows. The stack learns from the
 // same sample, so the network gets all rows again once it earns a share. Queries always consult it.
 const (
-	restingRows   = 20_000 // before which the network never rests
-	restingShare  = 0.25   // of the stack, below which it does
-	restingSample = 8      // it then learns one of this many rows
+	restingRows   = 20_000 // the network never rests before this many rows
+	restingShare  = 0.25   // it rests while its share of the stack is below this
+	restingSample = 8      // a resting network learns one of this many rows
 )
 
 // duty is what the network does with a row that is learned.
 type duty uint8
 
 const (
-	working duty = iota // it learns all rows
-	sampled             // it rests, but learns this row
-	resting             // it skips this row
+	working duty = iota // the network learns all rows
+	sampled             // the network rests, but learns this row
+	resting             // the network skips this row
 )
 
-// networkDuty returns that for the next row. The network works while the data may have changed.
+// networkDuty returns the network's duty for the next row. The network works while the data may have changed.
 func (m *Model) networkDuty() duty {
 	e := &m.ensemble
 	settled := e.rows() > restingRows && m.drift.surprise.calm()

@@ -15,7 +15,7 @@ import (
 // restockRows is the number of rows that stand for all that a model has learned.
 const restockRows = 512
 
-// restock adds synthetic rows to the reservoir and the network, if these lack much of what a classifier has learned.
+// restock adds synthetic rows to the reservoir and the network, if they lack much of what a classifier has learned.
 func (r *rehearsal) restock(e *ensemble, seed uint64) {
 	complete := float64(r.reservoir.offered) >= min(e.rows(), reservoirRows)
 	if complete || r.refitted > refitBudget {
@@ -57,13 +57,13 @@ func (r *rehearsal) lackingRows(e *ensemble) (byLabel []float64, total float64) 
 	return byLabel, total
 }
 
-// labelSynthetic returns some data with their most probable labels, the most useful first. Doubtful ones would teach
-// wrong labels, and obvious ones would not show where a label ends.
+// labelSynthetic returns the data with their most probable labels, the most useful first. Doubtful
+// rows would teach wrong labels, and obvious ones would not show where a label ends.
 func (r *rehearsal) labelSynthetic(e *ensemble, data [][]byte) []keptRow {
-	const ideal = 0.7 // probability
+	const ideal = 0.7 // the most useful probability of the best label
 	type answered struct {
 		keptRow
-		distance float64 // from the ideal
+		distance float64 // the distance of the probability from ideal
 	}
 
 	var all []answered

@@ -17,11 +17,11 @@ const (
 	experts   = 8
 )
 
-// stack is a weighted sum of the experts' answers. It is fitted to what they answered before they learned
-// each row, so it blends and calibrates at once (Wolpert 1992).
+// stack is a weighted sum of the experts' answers. It is fitted to what they answered before they
+// learned each row, so it blends and calibrates at once (Wolpert 1992).
 //
-// Experts that are no members have no share. Shares are not negative, and need not add up to 1: a classifier's larger
-// shares make its answers more confident.
+// Experts that are not members have no share. Shares are not negative, and need not add up to 1: a
+// classifier's larger shares make its answers more confident.
 type stack struct {
 	members []int   // the experts that the model has
 	limit   float64 // the largest share that solve gives
@@ -31,7 +31,7 @@ type stack struct {
 // stackState is the part of a stack that is learned, stored and mixed.
 type stackState struct {
 	shares [experts]float64
-	// The recent loss is about shares·curvature·shares/2 - pull·shares.
+	// The recent loss is approximately shares·curvature·shares/2 - pull·shares.
 	pull      [experts]float64
 	curvature [experts][experts]float64
 	noise     float64 // the recent squared error of a regression
@@ -81,11 +81,11 @@ func (s *stack) networkShare() float64 {
 	return network / all
 }
 
-// fading returns the part of the past that a row replaces, after some rows. The past fades as fast as
-// rows are informative, which doubt says from 0 to 1.
+// fading returns the part of the past that a row replaces, given the number of earlier rows. The
+// past fades faster the more informative the row is, which doubt measures from 0 to 1.
 func fading(rows, doubt float64) float64 { return min(max(doubt/1000, 3/(rows+4)), 1) }
 
-// learn adds the gradient and the curvature of a row's loss, and keeps a part of the past.
+// learn adds the gradient and the curvature of a row's loss, after decaying the sums by the factor keep.
 func (s *stack) learn(gradient *[experts]float64, curvature *[experts][experts]float64, keep float64) {
 	for _, k := range s.members {
 		pull := keep*s.pull[k] - gradient[k]
@@ -165,7 +165,7 @@ func (s *stack) learnLabel(answers *[experts][]float64, p []float64, right int, 
 	const outer = 0.1 // the part of the curvature that is from the gradient, which bounds the effect of a surprise
 	weight *= pace
 
-	// These are the derivatives of the log loss with respect to the shares.
+	// Compute the derivatives of the log loss with respect to the shares.
 	var gradient, mean [experts]float64
 	var curvature [experts][experts]float64
 	for i, k := range s.members {
@@ -195,13 +195,13 @@ func (s *stack) learnLabel(answers *[experts][]float64, p []float64, right int, 
 	s.learn(&gradient, &curvature, 1-pace*fading(rows, min(1, 2*doubt)))
 }
 
-// noiseShare says that the noise of a young stack is that of the latest fifth of its rows, because it falls fast.
+// A young stack estimates its noise from the latest 1/noiseShare of its rows, because the noise falls fast.
 const noiseShare = 5
 
-// learnValue learns from the experts' standardized values, whose blend was off below the target. It returns the
-// weight that the row has had.
+// learnValue learns from the experts' standardized values, whose blend was lower than the target by
+// off. It returns the weight that the row has had.
 func (s *stack) learnValue(answers *[experts][]float64, off, weight, pace, rows float64) float64 {
-	const furthest = 5 // times the usual error, beyond which the loss is linear
+	const furthest = 5 // the loss is linear beyond this multiple of the usual error
 	limit := max(furthest*math.Sqrt(s.noise), shape.LargestError)
 	s.noise += (min(off*off, limit*limit+1e-3) - s.noise) / min(1+(rows-1)/noiseShare, 1000)
 	weight *= pace * min(1, limit/(math.Abs(off)+1e-9)) / (s.noise + 1e-6)

@@ -20,7 +20,7 @@ type past struct {
 
 // subjects are what a history sums up besides the examples. Each costs time and memory for every id, so there are few.
 type subjects struct {
-	labels  []string // the rare ones
+	labels  []string // the rare labels
 	amounts []string // the keys of columns of numbers
 }
 
@@ -41,7 +41,7 @@ func (s *subjects) amountsOf(row *rows.Row) iter.Seq[*rows.Number] {
 
 // chooseSubjects revises the subjects now and then, and for each row while few labels are known.
 func (p *past) chooseSubjects(e *ensemble) {
-	const young, period = 256, 256 // rows
+	const young, period = 256, 256 // both are numbers of rows
 	lacksLabel := !e.regression && len(p.labels) < min(len(e.labels.order)-1, maxSubjects)
 	if lacksLabel || e.rows() < young || p.Empty() || uint64(e.rows())%period == 0 {
 		p.subjects = subjects{p.rareLabels(e), e.catalog.amounts(p.amounts)}
@@ -68,7 +68,7 @@ const loyalty = 2
 // rareLabels returns the rarest labels, but none that most examples have.
 func (p *past) rareLabels(e *ensemble) []string {
 	const (
-		common = 0.6 // the share of the rows
+		common = 0.6 // a label with this share of the rows is not rare
 		typo   = 20  // a label with fewer examples comes last
 	)
 	var list []candidate
@@ -87,8 +87,8 @@ func (p *past) rareLabels(e *ensemble) []string {
 	return cheapest(list)
 }
 
-// amounts returns the columns that look most like amounts: their numbers are seldom negative, and vary much. present has the
-// last choice.
+// amounts returns the columns that look most like amounts: their numbers are seldom negative, and
+// vary much. present is the previous result.
 func (t *catalog) amounts(present []string) []string {
 	var list []candidate
 	for i, key := range t.keys {

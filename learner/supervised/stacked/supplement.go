@@ -16,19 +16,19 @@ var (
 	_ engine.SupplementedFold = (*fold)(nil)
 )
 
-// supplement is that of a diff. The zero value has nothing.
+// supplement holds the fields that are sent along with a diff; see engine.Supplemented. The zero value is empty.
 type supplement struct {
-	starts linear.Starts // a result has none
+	starts linear.Starts // empty in a MIX result
 	shapes *shapes       // nil if the server has learned no row, or if a result has the rows of several servers
 }
 
-// shapes are those that one server has built since the last MIX, and that its weights fit.
+// shapes are the shapes that one server has built since the last MIX, and that its weights fit.
 type shapes struct {
 	target  shape.Built
 	columns map[string]*shape.Built
 }
 
-// column returns the shape of the column with a key, which is the zero value if the server has built none.
+// column returns the shape of the column with the given key, which is the zero value if the server has built none.
 func (s *shapes) column(key string) *shape.Built {
 	if b := s.columns[key]; b != nil {
 		return b

@@ -12,8 +12,8 @@ const (
 	aftermathRows = 1024
 )
 
-// surprise detects a lasting rise of the loss. Each label has its own usual loss, so frequent rows of a
-// difficult label are no surprise. A regression has one.
+// surprise detects a lasting rise of the loss. Each label has its own usual loss, so frequent rows of a difficult label are no
+// surprise. A regression has a single usual loss.
 //
 // It has two states. Normally, it follows the usual losses, and begins a probation if the recent ones are too high. During a
 // probation, it keeps the usual losses as they were. If the second half is still too high, the rise is lasting.
@@ -23,8 +23,8 @@ type surprise struct {
 	// lately is the moving average of the excess over the usual loss, as a multiple of the tolerance. It is 0 during a probation.
 	lately float64
 
-	// probation is the number of rows until the present one ends, or 0 if there is none. excess is the mean excess in
-	// its second half, which is complete at its end.
+	// probation is the number of rows until the current probation ends, or 0 if there is none.
+	// excess is the mean excess in its second half, which is complete at its end.
 	probation float64
 	excess    float64
 
@@ -38,7 +38,7 @@ type usualLoss struct{ rows, mean float64 }
 // excess returns how much a loss exceeds the usual one, as a multiple of the tolerance.
 func (u usualLoss) excess(loss float64, regression bool) float64 {
 	const most = 0.4
-	if regression { // its errors may be tiny, and single ones must not decide
+	if regression { // a regression's errors may be tiny, and single errors must not decide
 		return min((loss-u.mean)/min(3*u.mean+1e-3, most), 4)
 	}
 	return (loss - u.mean) / min(u.mean+0.15, most)
@@ -79,7 +79,7 @@ func (w *surprise) add(label int, loss float64, regression bool) (lasting bool) 
 
 // calm reports whether nothing suggests that the data have changed lately.
 func (w *surprise) calm() bool {
-	const noise = 0.3 // which lately seldom exceeds by chance
+	const noise = 0.3 // the level that lately seldom exceeds by chance
 	return w.lately < noise && w.probation == 0 && w.aftermath == 0
 }
 

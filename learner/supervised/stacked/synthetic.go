@@ -45,7 +45,7 @@ func (e *ensemble) valuesPerRow() float64 {
 	return values/e.rows() + 1
 }
 
-// drawNumbers gives each datum the numbers of one row in the columns' samples. With fewer rows than data, they repeat.
+// drawNumbers gives each datum the numbers of one row in the columns' samples. With fewer rows than data, rows are reused.
 func (e *ensemble) drawNumbers(data []datum.Datum) {
 	t := &e.catalog
 	byRow := map[float32][]datum.Num{}
@@ -100,8 +100,8 @@ func (t *catalog) wordOf(name []byte) (column int32, word []byte) {
 	return 0, nil
 }
 
-// dealer distributes words among some texts like cards, so that all texts get about equally many. The texts of a column with
-// categories thus get one each. The zero value has dealt none.
+// dealer distributes words among texts like cards, so that all texts get about equally many. The
+// texts of a column with categories thus get one each. The zero value has dealt none.
 type dealer struct {
 	texts   [][]byte
 	waiting []int   // the texts that have yet to get a word in this round

@@ -7,20 +7,21 @@ import (
 	"github.com/jubatus/jubatus-go/learner/features/rows"
 )
 
-// upload is a run of rows with the same category, such as one customer's. It is a burst even if its labels or targets
-// are distributed as usual. Only one category is watched at a time. When a row lacks it, a random one of that row takes its place.
+// upload is a run of rows with the same category, such as one customer's. It is a burst even if its labels or targets are
+// distributed as usual. Only one category is watched at a time. When a row lacks it, a random category of that row takes its
+// place.
 type upload struct {
 	category uint64  // the hash of the watched category
-	rows     float64 // how many of the latest rows have had it without a break
+	rows     float64 // how many consecutive latest rows have had the category
 }
 
-// inUpload adds a row to the current upload or begins another, and reports whether that is beyond chance.
+// inUpload adds a row to the current upload or begins another, and reports whether the run is too long for chance.
 func (a *arrivals) inUpload(e *ensemble, x *example) bool {
 	const (
 		shortest = 8    // the fewest rows of an upload
 		longest  = 4096 // the most; a longer run is the new normal
-		common   = 0.75 // the share of all rows from which on a category is no group
-		evidence = 16   // the negative logarithm of the probability below which a run is no coincidence
+		common   = 0.75 // a category with this share of all rows is too common to be a group
+		evidence = 16   // the negative logarithm of the probability below which a run is not a coincidence
 	)
 	u := &a.upload
 	if len(x.Categories) == 0 {

@@ -3,7 +3,7 @@ package stacked
 import "fmt"
 
 // LinearWeights yields the averaged weights of the first linear model. A regression's label is "+". Features
-// are identified by their hashes, so a second one with a name gets the suffix #2.
+// are identified by their hashes, so a second feature with the same name gets the suffix #2.
 func (m *Model) LinearWeights(yield func(feature, label string, weight float64)) {
 	e := &m.ensemble
 	index, seen := e.linear.Index(), map[string]int{}

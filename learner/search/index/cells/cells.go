@@ -44,12 +44,11 @@ func (x *Index) Members(cell int) []uint32 { return x.cells[cell].rows }
 func (x *Index) Renumber(p Place, number uint32) { x.cells[p.Cell].rows[p.At] = number }
 
 const (
-	mostRows  = 512 // in a cell; with one more, it is split
-	leastRows = 32  // in a cell, unless it is the only one; with one less, it is dissolved
+	mostRows  = 512 // the most rows in a cell; a larger cell is split
+	leastRows = 32  // the fewest rows in a cell, unless it is the only one; a smaller cell is dissolved
 )
 
-// cell contains rows that are near each other. What searches need first is close
-// together.
+// cell contains rows that are near each other. The fields that searches read first are adjacent.
 type cell struct {
 	center    Sketch
 	halves    []half // the first half of each row's code
@@ -86,7 +85,7 @@ func (x *Index) nearest(head *[part]float32, guess uint32) uint32 {
 	nearest, least := guess, distance2(head, &x.heads[guess])
 	for i := range x.heads {
 		if 2*quarter2(head, &x.heads[i]) >= least {
-			continue // all of it is about four times that
+			continue // the full distance is about four times that of the first quarter
 		}
 		if d := distance2(head, &x.heads[i]); d < least {
 			nearest, least = uint32(i), d

@@ -1,6 +1,6 @@
 package cells
 
-// differAllGo sets each count to the number of bits in which one of some halves differs from another half.
+// differAllGo sets counts[i] to the number of bits in which halves[i] differs from other.
 func differAllGo(counts []uint16, halves []half, other *half) {
 	for i := range halves {
 		counts[i] = uint16(differ(&halves[i], other))

@@ -2,7 +2,7 @@ package cells
 
 import "golang.org/x/sys/cpu"
 
-// differAll is like differAllGo, in which the compiler tests for the instruction POPCNT before each use.
+// differAll is like differAllGo, but avoids the test for the POPCNT instruction that the compiler emits before each use.
 func differAll(counts []uint16, halves []half, other *half) {
 	if cpu.X86.HasPOPCNT {
 		differAllPOPCNT(counts[:len(halves)], halves, other)

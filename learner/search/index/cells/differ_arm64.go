@@ -3,7 +3,7 @@ package cells
 // lanes is the number of halves that the kernel takes in one step.
 const lanes = 4
 
-// differAll is like differAllGo, in which the compiler moves each word to a vector register and back to count its bits.
+// differAll is like differAllGo, but avoids moving each word to a vector register and back to count its bits.
 func differAll(counts []uint16, halves []half, other *half) {
 	n := len(halves) - len(halves)%lanes
 	if n > 0 {

@@ -17,7 +17,8 @@ type List struct {
 
 var origin Sketch
 
-// The origin is farther from the rows than the center of a cell, so a list needs wider bounds than an Index to miss as few.
+// The origin is farther from the rows than the center of a cell, so a list needs wider bounds than an Index to miss as few
+// neighbors.
 var cautious256, cautious512 = cosines(Size/2, 3), cosines(Size, 3)
 
 // Len returns the number of rows.
@@ -36,7 +37,7 @@ func (l *List) Set(row int, s *Sketch) {
 	l.lengths[row] = length
 }
 
-// Truncate removes the rows from a number on.
+// Truncate keeps only the first n rows.
 func (l *List) Truncate(n int) {
 	n = min(n, l.Len())
 	l.halves, l.others = l.halves[:n], l.others[:n]

@@ -36,7 +36,7 @@ func (x *Index) ReadCenters(d *mpack.Decoder) {
 		center := &Sketch{}
 		for i := range center {
 			center[i] = math.Float32frombits(binary.LittleEndian.Uint32(raw[4*i:]))
-			if v := center[i]; !(-Longest <= v && v <= Longest) { // or not a number
+			if v := center[i]; !(-Longest <= v && v <= Longest) { // also true for NaN
 				d.Fail(errCenter)
 			}
 		}

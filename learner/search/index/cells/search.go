@@ -24,7 +24,7 @@ type Search struct {
 	differing  []uint16 // the bits in which the first half of each code in a cell differs from the query's
 
 	least     []float32              // the least squared distance of each row of a List
-	promising topk.Smallest[float32] // by these distances
+	promising topk.Smallest[float32] // selects rows by their least distances
 }
 
 // Selection collects the nearest rows.
@@ -41,7 +41,7 @@ type Selection interface {
 type Preloader interface {
 	// PreloadHeader starts to load what is needed to find the values of a row.
 	PreloadHeader(row uint32)
-	// PreloadValues starts to load these values.
+	// PreloadValues starts to load the values of a row.
 	PreloadValues(row uint32)
 }
 
@@ -101,7 +101,7 @@ func (s *Search) scan(c *cell, to Selection) bool {
 }
 
 // excludingBits returns how many differing bits in half a code put a row beyond a bound, however far it is from the center.
-// square is the query's squared distance from there. No row at an acute angle is nearer than that times the squared sine.
+// square is the query's squared distance from the center. No row at an acute angle is nearer than square times the squared sine.
 func excludingBits(square, bound float32) uint16 {
 	sine2 := float64(bound/square) + roundingSlack
 	if !(sine2 < 1) {

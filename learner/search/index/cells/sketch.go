@@ -5,16 +5,16 @@ import (
 	"math/bits"
 )
 
-// Sketch is a random projection of a vector. Distances between sketches are
-// about those between the vectors, and so are distances between the same parts
-// of them, times the root of the number of parts.
+// Sketch is a random projection of a vector. Distances between sketches approximate those between
+// the vectors. So do distances between corresponding parts of sketches, times the square root of
+// the number of parts.
 type Sketch [Size]float32
 
 const (
 	// Size is how many numbers a sketch has.
 	Size = 512
 
-	words = Size / 64 // of a code
+	words = Size / 64 // the 64-bit words in a code
 
 	// Longest is the largest length of a vector in a sketch, so that squares of
 	// distances are finite.
@@ -56,8 +56,8 @@ func (s *Sketch) Rotate(factor float32) {
 	}
 }
 
-// transform sets dst to the Hadamard transform of src times some signs, and overwrites src. That multiplies lengths by
-// the root of Size.
+// transform sets dst to the Hadamard transform of src times signs, and overwrites src. That
+// multiplies lengths by the root of Size.
 func transform(dst, src *Sketch, signs *[Size]float32) {
 	for j, sign := range signs {
 		src[j] *= sign

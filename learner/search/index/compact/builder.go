@@ -97,7 +97,7 @@ func (b *Builder) Renumber(v *Vector, number func(feature uint32) uint32) Vector
 // build makes a vector of the units.
 func (b *Builder) build(unit float64) Vector {
 	b.runs = b.runs[:0]
-	run, next, square := 0, 0, 0 // run is the start of the last one, next the feature after it
+	run, next, square := 0, 0, 0 // run is the start of the last run, and next the feature after it
 	for _, u := range b.units {
 		if u.x == 0 || int(u.feature) < next {
 			continue

@@ -7,7 +7,7 @@ import "math"
 // Vector is a feature vector whose values are multiples of a unit. Features are
 // identified by numbers.
 type Vector struct {
-	// Unit is the value of 1. It is 0 if all values are 0.
+	// Unit is the real value that a stored 1 stands for. It is 0 if all values are 0.
 	Unit float64
 	// Square is the sum of the squares of all values in units.
 	Square float64
@@ -22,7 +22,7 @@ const (
 	// Largest is the length of a vector in units, except for rounding.
 	Largest = math.MaxInt16
 
-	header  = 2 // elements
+	header  = 2 // the elements in the header of a run
 	runBits = 10
 	maxRun  = 1<<runBits - 1
 	maxGap  = 1<<(32-runBits) - 1
@@ -37,8 +37,8 @@ func (v Vector) Clone() Vector {
 	return v
 }
 
-// Normalize makes the length 1, unless it is 0. rest2 is the squared length of other
-// features, which are not in the vector; Normalize returns the new one.
+// Normalize makes the length 1, unless it is 0. rest2 is the squared length of other features,
+// which are not in the vector; Normalize returns its scaled value.
 func (v *Vector) Normalize(rest2 float64) float64 {
 	if v.Unit == 0 {
 		return 0
@@ -49,8 +49,8 @@ func (v *Vector) Normalize(rest2 float64) float64 {
 	return rest * rest / square
 }
 
-// readHeader returns the number of values in the first run and the distance from
-// the end of the last one.
+// readHeader returns the number of values in the first run and the distance from the end of the
+// previous run.
 func readHeader(runs []int16) (values, gap int) {
 	h := uint32(uint16(runs[0])) | uint32(uint16(runs[1]))<<16
 	return int(h & maxRun), int(h >> runBits)
@@ -93,7 +93,7 @@ func (d Dense) Unset(v *Vector) {
 
 // Dot returns the dot product with a vector, in units of both.
 func (d Dense) Dot(v *Vector) float64 {
-	at, sum := 0, int32(0) // lengths are too short for an overflow
+	at, sum := 0, int32(0) // vectors are too short to overflow the sum
 	for runs := v.runs; len(runs) > 0; {
 		n, gap := readHeader(runs)
 		at += gap

@@ -19,8 +19,8 @@ import (
 type Metric uint8
 
 const (
-	// Cosine is the cosine of the angle between them. Rows whose dot product
-	// with the vector is 0 are never found.
+	// Cosine is the cosine of the angle between a row and the vector. Rows whose dot product with
+	// the vector is 0 are never found.
 	Cosine Metric = iota
 	// Euclidean is the Euclidean distance.
 	Euclidean
@@ -58,8 +58,8 @@ type place struct{ feature, row uint32 }
 
 // info describes a row, except for its cells.
 type info struct {
-	common, diff float64 // its squared norm is the sum
-	live, diffs  uint32  // number of cells
+	common, diff float64 // the row's squared norm is the sum of both
+	live, diffs  uint32  // the numbers of live cells and of cells in the diff
 	features     []uint32
 }
 
@@ -116,8 +116,8 @@ func (x *Index) Set(id []byte, q *signature.Query) error {
 	return nil
 }
 
-// origin is a feature of rows that have no other, so that they exist on other servers
-// and in models, too. Its value is too small to change a distance.
+// origin is a feature of rows that have no other feature, so that they exist on other servers and
+// in models, too. Its value is too small to change a distance.
 var origin = []byte("\x00")
 
 const originValue = 1e-150

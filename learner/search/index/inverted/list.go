@@ -13,8 +13,8 @@ type list struct {
 	values  []float64 // 0 if and only if the cell is not live
 	rows    []uint32
 	states  []uint8
-	garbage uint32 // cells of state 0
-	diffs   uint32 // cells of the diff
+	garbage uint32 // the number of garbage cells
+	diffs   uint32 // the number of cells in the diff
 }
 
 // The states of a cell. Cells with neither bit are garbage.

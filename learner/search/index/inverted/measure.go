@@ -15,7 +15,7 @@ type Measurer struct {
 	vector  func(id []byte, v *fv.Vector)
 	query   fv.Vector
 	search  search
-	norm    float64   // squared, of the last row measured
+	norm    float64   // the squared norm of the last measured row
 	squares []float64 // by row: the squared norm of its query vector
 }
 

@@ -15,10 +15,10 @@ import (
 type sharing struct {
 	unlearner unlearner.Unlearner // nil for none
 
-	sending bool                // between Diff and Put
+	sending bool                // true between Diff and Put
 	sent    []sent              // the cells that were sent
-	putting bool                // in Put
-	gone    map[string]struct{} // rows of the diff that were cleared since
+	putting bool                // true during Put
+	gone    map[string]struct{} // rows of the diff that were cleared since Diff
 	evicted []uint32            // rows that the unlearner has evicted during Put
 
 	puts uint64
@@ -35,8 +35,7 @@ type sent struct {
 // others.
 func (x *Index) SetUnlearner(u unlearner.Unlearner) { x.unlearner = u }
 
-// replace replaces the content. The next Put must not restore rows of the old
-// one.
+// replace replaces the content. The next Put must not restore rows of the old content.
 func (x *Index) replace(c content) {
 	if x.sending && x.gone == nil {
 		x.gone = map[string]struct{}{}
@@ -125,7 +124,7 @@ type payload struct {
 }
 
 type payloadFeature struct {
-	key     []byte // of the message
+	key     []byte // the feature's key, which aliases the message
 	entries []entry
 }
 

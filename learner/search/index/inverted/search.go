@@ -38,7 +38,7 @@ func (x *Index) Nearest(q *signature.Query, limit int, dst []topk.Match) []topk.
 	x.look(s, q.Vector)
 	switch x.metric {
 	case Cosine:
-		const few = 3 // rows of all, measured, take as long as a cell of some
+		const few = 3 // scanning this many rows takes as long as one cell of a sparse search (measured)
 		if s.square != 0 {
 			dst = x.similar(s, limit, few*s.cells >= len(x.norms), dst)
 		}
@@ -46,7 +46,7 @@ func (x *Index) Nearest(q *signature.Query, limit int, dst []topk.Match) []topk.
 		x.products(s)
 		dst = x.nearest(s, limit, dst)
 	case EuclideanInCommon:
-		const many = 8 // per row, as their rows must be marked, too
+		const many = 8 // scan all rows from this many cells per row; that also has to mark the rows of all cells
 		dst = x.nearestInCommon(s, limit, s.cells >= many*len(x.norms), dst)
 	}
 	s.release()
@@ -56,10 +56,10 @@ func (x *Index) Nearest(q *signature.Query, limit int, dst []topk.Match) []topk.
 
 // search is reusable memory for one search.
 type search struct {
-	call    *engine.Call // ends the search early, with any result
+	call    *engine.Call // if it is canceled, the search ends early with an arbitrary result
 	terms   []term
-	numbers []uint32  // of features that were looked up
-	cells   int       // of all terms
+	numbers []uint32  // the numbers of the features that were looked up
+	cells   int       // the total cells of all terms
 	square  float64   // the squared norm of the query
 	dots    []float64 // by row
 	sums    []float64 // by row, 0 between searches
@@ -110,7 +110,7 @@ func (x *Index) similar(s *search, limit int, all bool, dst []topk.Match) []topk
 // are added in descending order.
 type cosines struct {
 	top          *topk.Smallest[float64]
-	square, root float64 // the norm of the query, squared and not
+	square, root float64 // the query's squared norm, and its norm
 	bound        float64 // the minimum ratio of squared dot product to squared norm
 
 	// The values of the last row, because rows are often alike.
@@ -184,7 +184,7 @@ func (x *Index) nearestInCommon(s *search, limit int, all bool, dst []topk.Match
 // descending order, so that later ones can be skipped.
 type distances struct {
 	top    *topk.Smallest[float64]
-	square float64 // of the length of what is searched for
+	square float64 // the squared length of the query
 	bound  float64 // exclusive limit for squared distances, once there are enough rows
 }
 

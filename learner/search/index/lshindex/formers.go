@@ -7,19 +7,19 @@ import "slices"
 // in its former buckets. This is reproduced for the last few rows.
 type formers struct {
 	byID  map[string]*former
-	again map[uint64][]*former // by bucket, those that were set again
+	again map[uint64][]*former // by bucket: the removed rows that were set again
 }
 
 // former is a row that was removed.
 type former struct {
 	id      []byte
 	serial  uint64
-	buckets []uint64 // former buckets in which it no longer is
+	buckets []uint64 // the buckets that the row was in before, and no longer is
 }
 
 const (
 	maxFormers = 4096
-	maxOld     = 64 // buckets of a former
+	maxOld     = 64 // the most former buckets kept for a row
 )
 
 // add records a row that is about to be removed.

@@ -18,12 +18,12 @@ import (
 // Options configure how vectors are hashed and searched.
 type Options struct {
 	Hashes int     // number of hash functions of a table, at least 1
-	Tables int     // at least 1; not more than 2^24 total number of hash functions
-	Width  float32 // of a bin, above 0
+	Tables int     // at least 1; all tables together have at most 2^24 hash functions
+	Width  float32 // the width of a bin, above 0
 	Probes int     // number of additional buckets that a search may visit
 	Seed   uint32  // for the random offsets of bins
 
-	Threads, Cache int // as those of signature.NewProjector
+	Threads, Cache int // see signature.NewProjector
 }
 
 // Index stores rows with their buckets. It implements similar.Rows and

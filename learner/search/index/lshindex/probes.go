@@ -14,17 +14,16 @@ import (
 type probes struct {
 	hashes int
 	rest   []float32
-	moves  []move // of all tables, 2·hashes each
+	moves  []move // the moves of all tables, 2·hashes each
 	sorted []bool // by table
 	heap   []probe
 	lists  []int32 // the sets of all probes, as indexes of a table's moves
 	key    []int32
 }
 
-// move is a step along a coordinate. Its upper half contains the bits of the
-// cost, which have the same order as the costs, because these are not negative.
-// Its lower half is the coordinate j for a step up, or -(j+1) for a step down,
-// with the sign bit inverted.
+// move is a step along a coordinate. Its upper half contains the bits of the cost, which have the
+// same order as the costs, because costs are not negative. Its lower half is the coordinate j for a
+// step up, or -(j+1) for a step down, with the sign bit inverted.
 type move uint64
 
 func newMove(cost float32, tag int32) move {
@@ -38,7 +37,7 @@ func (m move) tag() int32    { return int32(uint32(m) ^ 1<<31) }
 type probe struct {
 	score      float32
 	table      int32
-	start, end int // of its list
+	start, end int // the range of the probe's moves in lists
 }
 
 // start starts at a position, given as its distances from the lower boundaries

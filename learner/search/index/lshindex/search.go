@@ -9,7 +9,7 @@ import (
 
 // search is reusable memory for one search.
 type search struct {
-	record []uint64  // of the query
+	record []uint64  // the query's record
 	base   []int32   // its bins, by hash function
 	rest   []float32 // its distance from the lower boundary of each bin
 	probes probes
@@ -72,8 +72,8 @@ func (x *Index) NearestTo(row, limit int, dst []topk.Match) []topk.Match {
 	return x.search(s, limit, 0, dst)
 }
 
-// search ranks the rows in the record's buckets. If these are fewer than the
-// limit, it adds the rows in up to the given number of probes.
+// search ranks the rows in the record's buckets. If there are fewer than limit, it adds the rows in
+// up to the given number of probes.
 func (x *Index) search(s *search, limit, probes int, dst []topk.Match) []topk.Match {
 	dst = dst[:0]
 	limit = min(limit, x.Len())

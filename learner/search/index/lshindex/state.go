@@ -13,7 +13,7 @@ func (x *Index) State(s *engine.State) {
 	ids := slices.Sorted(maps.Keys(x.formers.byID))
 	n := s.Len(len(ids), maxFormers)
 	if n == 0 {
-		return // the order of the rows is enough, which the model has
+		return // the model has the order of the rows, which is enough
 	}
 	x.PassSerials(s)
 	if s.Reading() {

@@ -15,7 +15,7 @@ type Content struct {
 	records []uint64 // Shape.Width words per row
 	states  []uint8
 	serials []uint64 // if Shape.Serial is set
-	serial  uint64   // the last one
+	serial  uint64   // the last serial number assigned
 
 	// hidden contains the common records of rows that exist and are in the
 	// diff.
@@ -87,8 +87,8 @@ func (c *Content) SetSerials(serial func(id []byte) uint64) {
 // Watcher returns the watcher.
 func (c *Content) Watcher() Watcher { return c.watcher }
 
-// EachCommon yields the common rows with their records, always in the same order. The
-// number of rows that the diff has removed is -1.
+// EachCommon yields the common rows with their records, always in the same order. A row that the
+// diff has removed has the row number -1.
 func (c *Content) EachCommon(yield func(row int, id []byte, record []uint64) bool) {
 	for row, state := range c.states {
 		if state&inCommon != 0 && !yield(row, c.ID(row), c.commonOf(row)) {

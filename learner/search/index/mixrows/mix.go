@@ -13,9 +13,9 @@ import (
 type sharing struct {
 	unlearner unlearner.Unlearner // nil for none
 
-	sending bool                // between Diff and Put
-	later   map[string]struct{} // ids that were set or removed since
-	gone    map[string]struct{} // ids of the diff that were cleared since
+	sending bool                // true between Diff and Put
+	later   map[string]struct{} // ids that were set or removed since Diff
+	gone    map[string]struct{} // ids of the diff that were cleared since Diff
 	evicted map[string]struct{} // ids that the unlearner has removed during Put
 
 	puts uint64
@@ -115,9 +115,9 @@ func readPayload(r *mpack.Reader, s *Shape) (payload, error) {
 	return p, d.Err()
 }
 
-// Put implements engine.Mixable. Changes since Diff stay in the diff. If the
-// mixed diff lacks some of this server's diff, it does not include it, and all of
-// the diff stays. Removals stay until a mixed diff contains them.
+// Put implements engine.Mixable. Changes since Diff stay in the diff. If the mixed diff lacks any
+// of this server's changes, it was made without this server, and the whole diff stays. Removals
+// stay until a mixed diff contains them.
 func (x *Rows) Put(r *mpack.Reader) (ok bool, err error) {
 	p, err := readPayload(r, x.shape)
 	if err != nil {

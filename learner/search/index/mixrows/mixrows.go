@@ -51,7 +51,7 @@ type Shape struct {
 type Rows struct {
 	*Content
 	sharing
-	shape *Shape // that of every content, which NewFold cannot read without a lock
+	shape *Shape // the shape of every content; NewFold reads it here, because it holds no lock
 }
 
 // New returns an empty Rows.

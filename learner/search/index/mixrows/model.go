@@ -48,8 +48,8 @@ func (c *Content) ReadCommon(d *mpack.Decoder) {
 	})
 }
 
-// ReadDiff reads what AppendDiff wrote, after the common rows. Removals of rows
-// that are not among these are ignored.
+// ReadDiff reads what AppendDiff wrote, after the common rows. Removals of rows that are not among
+// the common rows are ignored.
 func (c *Content) ReadDiff(d *mpack.Decoder) {
 	eachEntry(d, c.shape, func(id []byte, removed bool, record []uint64) {
 		if !removed {

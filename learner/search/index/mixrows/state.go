@@ -2,8 +2,7 @@ package mixrows
 
 import "github.com/jubatus/jubatus-go/learner/engine"
 
-// PassSerials passes the serial numbers of all rows to s, of which models only have the
-// order.
+// PassSerials saves or restores the serial numbers of all rows. Models store only their order.
 func (c *Content) PassSerials(s *engine.State) {
 	s.Uint64(&c.serial)
 	for row := range c.serials {

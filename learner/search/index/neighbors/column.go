@@ -57,8 +57,8 @@ func (c *Column) Set(row int, v *fv.Vector) {
 
 func (c *Column) set(row int, v compact.Vector) { c.Index.Set(row, v, c.features.Len()) }
 
-// intern returns the number of a feature and assigns one if it is new. Vectors often
-// have the same features in the same order, so the number is probably the given one.
+// intern returns the number of a feature and assigns one if it is new. Vectors often have the same
+// features in the same order, so it tries probably first.
 func (c *Column) intern(key []byte, probably uint32) uint32 {
 	if int(probably) < c.features.Len() && c.features.Name(probably) == string(key) {
 		return probably

@@ -21,7 +21,7 @@ import (
 // access; the others may be called concurrently. The zero value is empty.
 type Index struct {
 	rows     rows
-	features int // a number above those of all features
+	features int // greater than all feature numbers
 	overlap  overlap
 	next     int // the row that moves next
 
@@ -37,8 +37,8 @@ func (x *Index) Len() int { return x.rows.n }
 // Vector returns the vector of a row.
 func (x *Index) Vector(row int) *compact.Vector { return &x.rows.at(row).vector }
 
-// Set replaces the vector of a row, or adds a row if its number is that of the
-// rows. The features of the vector must have numbers below the given one.
+// Set replaces the vector of a row, or adds a row if number is Len. The vector's feature numbers
+// must be less than features.
 func (x *Index) Set(number int, v compact.Vector, features int) {
 	x.features = max(x.features, features)
 	if number == x.rows.n {
@@ -116,8 +116,8 @@ func (x *Index) move(number uint32) {
 
 // overlap measures how many features rows have in common.
 type overlap struct {
-	rows         []uint32 // by feature: how many have it
-	sum, squares float64  // of these
+	rows         []uint32 // by feature: how many rows have it
+	sum, squares float64  // the sum of those counts, and of their squares
 	low          bool
 }
 

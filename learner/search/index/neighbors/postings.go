@@ -14,13 +14,13 @@ type postings struct {
 	free  []uint32
 
 	rows     int
-	shortest float64 // no squared length is smaller
+	shortest float64 // a lower bound on the squared lengths of the rows
 }
 
 type list struct {
 	slots  []uint32
 	values []int16 // in units of the row
-	dead   int     // values of rows that have left
+	dead   int     // the number of values of removed rows
 }
 
 // slot is a row. After the row has left, the slot stays in use until it has no values.
@@ -60,8 +60,7 @@ func (p *postings) add(number uint32, v *compact.Vector) (at uint32) {
 	return at
 }
 
-// remove removes the row in a slot. Its values stay until there are many of such rows in
-// a list.
+// remove removes the row in a slot. Its values stay until there are many removed rows in a list.
 func (p *postings) remove(at uint32, v *compact.Vector) {
 	s := &p.slots[at]
 	s.length2 = math.Inf(1)
@@ -119,7 +118,7 @@ func (p *postings) search(s *search, v *compact.Vector) {
 		values := l.values[:len(l.slots)]
 		for i, at := range l.slots {
 			if sums[at] == 0 {
-				s.touched = append(s.touched, at) // perhaps again
+				s.touched = append(s.touched, at) // the slot may be listed twice
 			}
 			sums[at] += int32(x) * int32(values[i])
 		}
@@ -135,7 +134,7 @@ func (p *postings) search(s *search, v *compact.Vector) {
 			s.top.Add(max(length2+r.length2-2*(v.Unit*r.unit*float64(sum)), 0), r.row)
 		}
 	}
-	// The others are orthogonal to the vector.
+	// The remaining rows are orthogonal to the vector.
 	if last, full := s.top.Last(); !full || length2+p.shortest < last.X {
 		for at, sum := range sums {
 			if r := &p.slots[at]; sum != done && !math.IsInf(r.length2, 1) {

@@ -17,7 +17,7 @@ const blockRows = 1024
 
 type row struct {
 	vector compact.Vector
-	place  cells.Place // or inPostings and the slot
+	place  cells.Place // the row's place in a cell, or inPostings and the slot
 }
 
 const inPostings = 1<<32 - 1
@@ -31,7 +31,7 @@ func (r *rows) Place(row uint32) *cells.Place { return &r.at(int(row)).place }
 // Sketch implements cells.Rows.
 func (r *rows) Sketch(row uint32, s *cells.Sketch) { setSketch(s, &r.at(int(row)).vector) }
 
-// setSketch sets a sketch to that of a vector.
+// setSketch sets s to the sketch of a vector.
 func setSketch(s *cells.Sketch, v *compact.Vector) {
 	*s = cells.Sketch{}
 	for f, x := range v.All {

@@ -17,7 +17,7 @@ type search struct {
 	cells   cells.Search
 	index   *Index
 	vector  compact.Vector
-	length2 float64 // of the vector
+	length2 float64 // the squared length of the query
 	dense   compact.Dense
 
 	sums    []int32 // by slot in the postings, 0 between searches

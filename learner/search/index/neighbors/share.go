@@ -7,10 +7,9 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// Writer writes vectors to a message. Each is [first, [name…], [unit, runs]], with the
-// names of features that no earlier one has. Features are numbered in the order of
-// their names, from first on. If that is 0, earlier names are forgotten, so messages can
-// be concatenated.
+// Writer writes vectors to a message. Each is [first, [name…], [unit, runs]], with the names of
+// features that no earlier vector has. Features are numbered in the order of their names, from
+// first on. If first is 0, earlier names are forgotten, so messages can be concatenated.
 type Writer struct {
 	column  *Column
 	numbers []uint32 // by feature: the number in the message + 1, or 0
@@ -49,7 +48,7 @@ func (w *Writer) Append(b []byte, row int) []byte {
 type Reader struct {
 	column  *Column
 	numbers []uint32 // by number in the message, if there is a column
-	n       int      // how many there are
+	n       int      // how many features the message has named
 	vector  compact.Vector
 	builder compact.Builder
 }

@@ -6,7 +6,7 @@ import "math"
 type block struct {
 	grid
 	n           int     // how many codes there are
-	sum, square float64 // of the codes and of their squares
+	sum, square float64 // the sum of the codes, and of their squares
 
 	// runs are runs of features with consecutive numbers, in ascending order. Each has a header,
 	// the number of its codes and the lower and upper half of its first feature, and then the
@@ -23,7 +23,7 @@ const (
 	header   = 3
 	maxRun   = math.MaxInt16
 	maxCode  = math.MaxInt16
-	maxZeros = 8 // in a gap that does not end a run
+	maxZeros = 8 // the most zeros in a gap that does not end a run
 
 	// many is the number of plain features from which a vector may be rounded.
 	many = 32
@@ -49,7 +49,7 @@ func chooseGrid(values []float64) (g grid, lossy, ok bool) {
 		}
 	}
 	g = grid{unit: unitFor(max(-lo, hi))}
-	if width := hi - lo; width > 0 && (lo > width || hi < -width) { // a common offset
+	if width := hi - lo; width > 0 && (lo > width || hi < -width) { // the values share a large offset
 		g.unit = unitFor(width / 2)
 		g.base = g.unit * math.Round((lo+hi)/2/g.unit)
 	}

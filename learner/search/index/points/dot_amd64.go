@@ -5,7 +5,7 @@ import "golang.org/x/sys/cpu"
 // lanes is the number of codes in a register.
 const lanes = 16
 
-// dot gives the result of dotGo.
+// dot returns the same result as dotGo.
 func dot(a, b []int16) int64 {
 	n := len(a) - len(a)%lanes
 	if n == 0 || !cpu.X86.HasAVX2 {

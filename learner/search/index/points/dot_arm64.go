@@ -3,7 +3,7 @@ package points
 // lanes is the number of codes that the kernel takes in one step.
 const lanes = 16
 
-// dot gives the result of dotGo.
+// dot returns the same result as dotGo.
 func dot(a, b []int16) int64 {
 	n := len(a) - len(a)%lanes
 	if n == 0 {

@@ -10,7 +10,7 @@ import (
 )
 
 // append appends [base, unit, runs, exact]. runs is a raw of little-endian 16-bit numbers, and
-// exact one with a little-endian uint32 and float64 for each feature and its value.
+// exact is a raw with a little-endian uint32 and float64 for each feature and its value.
 func (v *vector) append(b []byte) []byte {
 	b = mpack.AppendArrayHeader(b, 4)
 	b = mpack.AppendFloat64(mpack.AppendFloat64(b, v.block.base), v.block.unit)
@@ -67,7 +67,7 @@ func (r *decoder) readBlock(b *block, raw []byte, kinds []kind) bool {
 		r.runs = append(r.runs, int16(binary.LittleEndian.Uint16(raw[i:])))
 	}
 	b.runs = r.runs
-	end := uint64(0) // of the last run
+	end := uint64(0) // the end of the last run
 	for runs := b.runs; len(runs) > 0; {
 		if len(runs) < header || runs[0] <= 0 || len(runs) < header+int(runs[0]) {
 			return false

@@ -47,11 +47,11 @@ func Standardized(feature string) bool { return strings.HasSuffix(feature, "@sta
 // features numbers the features of a column and counts the rows that have them.
 type features struct {
 	names  *numbering.Numbering
-	keys   *numbering.Numbering // of words and vectors
+	keys   *numbering.Numbering // numbers the keys of words and vectors
 	marked map[string]uint32    // the words with a mark, by their names without it
 	list   []feature
-	values int // in all rows
-	plain  int // those of plain features
+	values int // the number of values in all rows
+	plain  int // how many of those values belong to plain features
 	byKey  []keyCount
 }
 
@@ -61,17 +61,17 @@ type keyCount struct{ all, plain int }
 type feature struct {
 	kind  kind
 	keyed bool    // whether it is a word or an element of a vector
-	key   uint32  // if it is keyed
+	key   uint32  // the number of its key, if it is keyed
 	rows  int     // how many have the feature
-	first float64 // of a standardized number: its value when no other row had it
+	first float64 // for a standardized number: its value when no other row had it
 }
 
 func newFeatures() features {
 	return features{names: numbering.New(), keys: numbering.New(), marked: map[string]uint32{}}
 }
 
-// find returns the number of a feature. Vectors often have the same features in the same order,
-// so it is probably the given one.
+// find returns the number of a feature. Vectors often have the same features in the same order, so
+// it tries probably first.
 func (t *features) find(name []byte, probably uint32) (uint32, bool) {
 	if t.is(name, probably) {
 		return probably, true
@@ -99,7 +99,7 @@ func (t *features) intern(name []byte, probably uint32) uint32 {
 	return t.add(name, fv.KindOf)
 }
 
-// add returns the number of the feature with exactly a name. If that is new, kindOf gives its kind.
+// add returns the number of the feature with exactly this name. If it is new, kindOf gives its kind.
 func (t *features) add(name []byte, kindOf func(name []byte) (kind, []byte)) uint32 {
 	number := t.names.Intern(name)
 	if int(number) == len(t.list) {

@@ -74,7 +74,7 @@ func newFrame(points []folded) (f frame) {
 	return f
 }
 
-// suits reports whether the frame is still precise enough for rows that would get another one.
+// suits reports whether the frame is still precise enough for rows whose best frame is other.
 func (f *frame) suits(other *frame) bool {
 	const far, extreme = 1e3, 1e6
 	return f.origin.distance(&other.origin) < far*other.unit &&

@@ -9,7 +9,7 @@ import (
 // Up to format 9, the kind of a feature followed from the first $ in its name, which misread keys such as "Price ($)".
 // The fields of a feature depend on its kind, so a file has one more element if that makes a difference.
 
-// correctedKinds is the value of that element.
+// correctedKinds is the extra element that marks a model whose kinds differ from those of format 9.
 const correctedKinds = 2
 
 // changesKind reports whether format 9 has another kind for a feature.

@@ -128,7 +128,7 @@ func (c *Column) Unpack(d *mpack.Decoder) {
 	}
 }
 
-// unpackRows reads what follows the names of the features. kindOf gives the kinds with which that was written.
+// unpackRows reads what follows the names of the features. kindOf gives the kinds with which the rows were written.
 func (c *Column) unpackRows(d *mpack.Decoder, names []string, kindOf func(name []byte) (kind, []byte)) {
 	var kinds []kind
 	for i, name := range names {

@@ -10,13 +10,13 @@ type point struct {
 	block    *block
 	plain    list      // the plain features that are not in the block
 	scaled   list      // words and standardized numbers
-	presence []float64 // the second coordinate of each of these; 0 for words
+	presence []float64 // the second coordinate of each scaled feature; 0 for words
 
 	// factor multiplies all coordinates. For cosines, it makes the length 1, or is 0 if there is
 	// no direction.
 	factor float64
 
-	decoded list        // the block
+	decoded list        // the decoded values of the block
 	keys    []keyLength // by key of words; zeros between calls
 }
 
@@ -114,7 +114,7 @@ func (p *point) plainList() list {
 const (
 	valueSpace = iota
 	presenceSpace
-	voidSpace // has one coordinate, which vectors without a direction have
+	voidSpace // has a single coordinate, which only vectors without a direction have
 	spaces
 )
 

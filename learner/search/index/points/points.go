@@ -2,8 +2,8 @@
 // finds those nearest to a vector.
 //
 // Vectors are stored, saved and shared with their original values. Distances are computed from
-// these, with a scale that standardizes numbers and weights words by statistics of the stored
-// rows. Rows and queries always have the same scale, so a row is at distance 0 from its own
+// those values, with a scale that standardizes numbers and weights words by statistics of the
+// stored rows. Rows and queries always have the same scale, so a row is at distance 0 from its own
 // values.
 //
 // A small column compares a query with all rows. A larger one has an index that proposes
@@ -25,7 +25,7 @@ type Column struct {
 	features features
 	rows     rows
 
-	substitute Store // nil unless it has the rows; see Delegate
+	substitute Store // holds the rows instead of the column, or is nil; see Delegate
 
 	index *index                // nil while there are few rows
 	fresh atomic.Pointer[scale] // the scale without an index, or nil if rows have changed since
@@ -33,7 +33,7 @@ type Column struct {
 	schedule
 
 	vectorIndexes []*vectorIndex
-	soleVector    *int // the key of a vector that needs no such index, because the rows have nothing else
+	soleVector    *int // the key of the vector that makes up all of every row, and so needs no vectorIndex
 
 	builder  builder   // memory of Set
 	previous point     // memory of compact

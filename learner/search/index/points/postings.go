@@ -9,12 +9,12 @@ type postings struct {
 	slots []slot                // lists refer to rows by their slots
 	free  []uint32
 
-	shortest float64 // no row's length is smaller
+	shortest float64 // a lower bound on the lengths of the rows
 }
 
 type postingList struct {
 	entries []posting
-	dead    int // entries of rows that have left
+	dead    int // the number of entries of removed rows
 }
 
 type posting struct {
@@ -107,8 +107,8 @@ type products struct {
 	touched []uint32  // the slots whose sums are not 0
 }
 
-// search selects the nearest rows. The entries only give estimates of the distances, so it
-// computes those of the rows with the best estimates, and then of all that may still be nearer.
+// search selects the nearest rows. The entries only give estimates of the distances, so it computes the exact
+// distances of the rows with the best estimates, and then of all that may still be nearer.
 func (p *postings) search(s *search, limit int) {
 	p.multiply(&s.query, &s.products)
 	length := s.query.length()

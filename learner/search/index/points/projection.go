@@ -9,8 +9,8 @@ import (
 // projection reduces rows to the columns of a query.
 type projection struct {
 	features *features
-	keys     []uint32 // of the query's words and vectors, in ascending order
-	others   []uint32 // the query's features without a key, likewise
+	keys     []uint32 // the keys of the query's words and vectors, in ascending order
+	others   []uint32 // the query's features without a key, in ascending order
 	// keepsPlain reports whether rows keep all their plain features, so that blocks need not be decoded.
 	keepsPlain bool
 
@@ -21,7 +21,7 @@ type projection struct {
 	decoded point
 }
 
-// set takes the columns of a query, and returns how many values all rows have in them.
+// set selects the columns of a query, and returns how many values all rows have in them.
 func (p *projection) set(t *features, query *fv.Vector) (values int) {
 	p.features = t
 	p.keys, p.others = p.keys[:0], p.others[:0]
@@ -52,7 +52,7 @@ func (p *projection) set(t *features, query *fv.Vector) (values int) {
 	return values
 }
 
-// setKey takes the one column with a key.
+// setKey selects only the column with the given key.
 func (p *projection) setKey(t *features, key uint32) {
 	p.features = t
 	p.keys, p.others = append(p.keys[:0], key), p.others[:0]

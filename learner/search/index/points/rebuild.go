@@ -1,8 +1,8 @@
 package points
 
 const (
-	// few is the number of rows up to which a column needs no index. It keeps one down to half as
-	// many.
+	// few is the number of rows up to which a column needs no index. An existing index is kept down
+	// to half as many.
 	few = 256
 	// atOnce is the number of rows up to which an index is built in one step.
 	atOnce = 1024
@@ -15,7 +15,7 @@ const (
 type schedule struct {
 	age  int // changes since the index was planned
 	due  int // changes until the next review
-	full int // the number of rows at which it is due earlier
+	full int // the number of rows at which the review is due early
 	turn int // the row that was last offered a nearer cell
 }
 
@@ -90,7 +90,7 @@ func outdated(all, common float64, age, n int) bool {
 	return common > tolerated || all > small && 2*age >= n
 }
 
-// build adds rows to the next index, which replaces the present one when it has all.
+// build adds rows to the next index, which replaces the present one once it has all rows.
 func (c *Column) build() {
 	x, n := c.next, c.Len()
 	end := n

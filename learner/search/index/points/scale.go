@@ -56,7 +56,7 @@ func sample(n, limit int) func(yield func(row int) bool) {
 	}
 }
 
-// measure returns the scale for the present rows.
+// measure computes the scale for the current rows.
 func (c *Column) measure() *scale {
 	n, list := float64(c.Len()), c.features.list
 	idf := func(rows int) float64 { return math.Log((n + 1) / (float64(rows) + 0.5)) }
@@ -92,7 +92,7 @@ func (c *Column) measure() *scale {
 // numberAxis returns the axis for sorted values of a number that a share of the rows have. perRow
 // is how many standardized numbers a row has on average.
 func numberAxis(sorted []float64, share, perRow float64) axis {
-	const enough = 8 // values to estimate the deviation of a rare number
+	const enough = 8 // the values needed to estimate the deviation of a rare number
 	center, unit := spread(sorted)
 	if unit == 0 || len(sorted) < enough && share < 0.5 {
 		unit = max(unit, math.Abs(center))

@@ -74,7 +74,7 @@ type search struct {
 	scale  *scale
 
 	builder builder
-	vectors [2]vector // of the query, and of the rounded one
+	vectors [2]vector // the query's vector, and its rounded version
 	query   point
 	rounded point     // the query for rows with a block, so that it is rounded as they were
 	dense   []int16   // the codes of its block by feature; zeros between searches
@@ -87,13 +87,13 @@ type search struct {
 	isolator   isolator
 
 	cells    cells.Search
-	reach    float64 // converts distances to those of sketches
+	reach    float64 // converts distances between points to distances between sketches
 	rounding float64 // the error of distances between sketches
 
 	products products
-	best     topk.Smallest[float64] // by estimates
+	best     topk.Smallest[float64] // selects rows by estimated distances
 
-	top topk.Smallest[float64] // by squared distances
+	top topk.Smallest[float64] // selects rows by squared distances
 }
 
 func (c *Column) newSearch() *search {
@@ -116,7 +116,7 @@ func (s *search) setQuery(v *fv.Vector) float64 {
 			s.builder.add(f, c.features.list[f].kind, v.Value(i))
 			next = f + 1
 		} else if k, _ := fv.KindOf(v.Key(i)); k == standard {
-			rest2++ // it has no unit, so only its presence counts
+			rest2++ // the feature has no unit, so only its presence counts
 		} else {
 			rest2 += square(v.Value(i))
 		}
@@ -169,7 +169,7 @@ func (s *search) run(rest2 float64, limit int, dst []topk.Match) []topk.Match {
 	return dst
 }
 
-// scan considers all rows from a number on.
+// scan considers the rows from first to the last.
 func (s *search) scan(first int) {
 	for row := first; row < s.column.Len(); row++ {
 		s.Consider(uint32(row))

@@ -7,9 +7,9 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// Writer writes vectors to a message. Each is [first, [name…], vector], with the names of
-// features that no earlier one has. Features are numbered in the order of their names, from first
-// on. If that is 0, earlier names are forgotten, so messages can be concatenated. All releases lay them out by fv.KindByFirstDollar.
+// Writer writes vectors to a message. Each is [first, [name…], vector], with the names of features that no earlier
+// vector has. Features are numbered in the order of their names, from first on. If first is 0, earlier names are
+// forgotten, so messages can be concatenated. All releases lay out vectors by fv.KindByFirstDollar.
 type Writer struct {
 	column  *Column
 	numbers []uint32 // by feature: the number in the message + 1, or 0
@@ -31,7 +31,7 @@ func (w *Writer) Append(b []byte, row int) []byte {
 		if w.numbers[f] == 0 {
 			w.names = append(w.names, f)
 			k, _ := fv.KindByFirstDollar([]byte(all.names.Name(f)))
-			if k == word && all.list[f].kind == standard { // it has the same layout, but keeps a 0
+			if k == word && all.list[f].kind == standard { // the message has one layout for both kinds, but only a number keeps the value 0
 				k = standard
 			}
 			w.message.list = append(w.message.list, feature{kind: k})
@@ -52,7 +52,7 @@ func (w *Writer) Append(b []byte, row int) []byte {
 type Reader struct {
 	column  *Column
 	kinds   []kind   // by number in the message
-	numbers []uint32 // likewise, if there is a column
+	numbers []uint32 // by number in the message; only set if there is a column
 	decoder decoder
 	vector  vector
 }

@@ -46,7 +46,7 @@ func (c *Column) Delegate(to Store) {
 	c.substitute = to
 }
 
-// Reclaim undoes Delegate, if that was called.
+// Reclaim undoes Delegate, if Delegate was called.
 func (c *Column) Reclaim() {
 	if !c.Delegated() {
 		return
@@ -81,9 +81,9 @@ func Rounded(cosine float64) float64 {
 type exporter struct {
 	from    Store
 	column  *Column
-	numbers []uint32 // by the substitute's feature: that of the column + 1, or 0
+	numbers []uint32 // by the substitute's feature number: the column's number + 1, or 0
 
-	// These are the present row. Integers sort several times as fast as the entries of a builder.
+	// values and keys hold the current row. Integers sort several times as fast as the entries of a builder.
 	values []float64
 	keys   []uint64 // a feature in the upper half, and the index of its value in the lower one
 }
@@ -92,8 +92,8 @@ func newExporter(from Store) *exporter {
 	return &exporter{from: from, column: New(true), numbers: make([]uint32, from.Features())}
 }
 
-// vector returns that of a row, which is valid until the next call. No value is rounded, so that the substitute is the
-// same after it has read the vector back.
+// vector returns the vector of a row, which is valid until the next call. No value is rounded, so
+// that the substitute is the same after it has read the vector back.
 func (x *exporter) vector(row int) vector {
 	b, all := &x.column.builder, &x.column.features
 	x.keys, x.values = x.keys[:0], x.values[:0]

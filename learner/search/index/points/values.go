@@ -21,7 +21,7 @@ func (v *vector) values(yield func(feature uint32, x float64) bool) {
 	}
 }
 
-// Features returns a number that is above those of all features.
+// Features returns an upper bound (exclusive) on the feature numbers.
 func (c *Column) Features() int { return len(c.features.list) }
 
 // Feature returns the number of a feature, or false if it has none.

@@ -18,7 +18,7 @@ type vector struct {
 // ascending order.
 type exact struct {
 	list
-	plain int // how many
+	plain int // how many of the features are plain
 }
 
 // list contains features with their values.
@@ -42,8 +42,8 @@ func (v *vector) parts() (plain, scaled list) {
 	return list{e.features[:e.plain], e.values[:e.plain]}, list{e.features[e.plain:], e.values[e.plain:]}
 }
 
-// clone returns a copy that uses no more memory than necessary. It shares the list of features
-// with another stored vector if that has the same ones, as the rows of a table do.
+// clone returns a copy that uses no more memory than necessary. It shares the list of features with
+// another stored vector if it has the same features, as the rows of a table do.
 func (v vector) clone(other *vector) vector {
 	v.block.runs = clip(v.block.runs)
 	if v.exact == nil {
@@ -67,7 +67,7 @@ type builder struct {
 	codes         []entry // the values of the block, in its units
 	runs          []int16
 	exact         exact
-	scaledOnly    exact // of a rounded vector
+	scaledOnly    exact // the scaled values of a rounded vector
 }
 
 type entry struct {

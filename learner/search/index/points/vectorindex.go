@@ -8,15 +8,15 @@ import (
 	"github.com/jubatus/jubatus-go/learner/search/index/cells"
 )
 
-// vectorIndex proposes candidates by one vector of the rows. It serves the queries that lack some of the rows' columns, for
-// which the main index is of no use: that groups rows by all columns, and a date can outweigh an embedding. A vectorIndex
-// follows from the rows, and is not stored.
+// vectorIndex proposes candidates by one vector of the rows. It serves the queries that lack some of the
+// rows' columns, for which the main index is of no use: the main index groups rows by all columns, and a date
+// can outweigh an embedding. A vectorIndex follows from the rows, and is not stored.
 type vectorIndex struct {
 	column *Column
 	key    uint32
 	frame  frame
-	codes  cells.List // of the first rows
-	due    int        // the rows to enter before a drift may replace the index, which bounds the cost of that per change
+	codes  cells.List // the codes of the rows that have been indexed so far
+	due    int        // the rows to add before a drift may replace the index; this bounds the cost per change
 
 	isolator isolator // memory of changes
 	sketch   cells.Sketch
@@ -54,8 +54,8 @@ func (c *Column) reviewVectorIndexes() {
 	}
 }
 
-// extendVectorIndexes adds up to some rows to each. The first value beside a vector starts its index at once, because the next
-// review may never come.
+// extendVectorIndexes adds up to the given number of rows to each vector index. The first value
+// beside a vector starts its index at once, because the next review may never come.
 func (c *Column) extendVectorIndexes(rows int) {
 	if c.soleVector != nil && c.features.byKey[*c.soleVector].all < c.features.values {
 		c.reviewVectorIndexes()
@@ -69,7 +69,7 @@ func (c *Column) extendVectorIndexes(rows int) {
 	}
 }
 
-// vectorIndexOf returns the index of one of the vectors with some keys, or nil.
+// vectorIndexOf returns the index of a vector that has one of the keys, or nil.
 func (c *Column) vectorIndexOf(keys ...uint32) *vectorIndex {
 	for _, x := range c.vectorIndexes {
 		if slices.Contains(keys, x.key) {
@@ -90,8 +90,8 @@ func (x *vectorIndex) measureFrame() frame {
 	return x.column.measureFrame(func(row uint32) *point { return x.isolator.pointOf(x, x.column.rows.at(int(row))) })
 }
 
-// hasDrifted reports whether the rows have moved away from the origin. Codes describe directions from there, so they would
-// all be alike.
+// hasDrifted reports whether the rows have moved away from the origin. Codes describe directions
+// from the origin, so they would all be alike.
 func (x *vectorIndex) hasDrifted() bool {
 	const far = 3
 	now := x.measureFrame()
@@ -113,7 +113,7 @@ func (i *isolator) pointOf(x *vectorIndex, v *vector) *point {
 	return &i.point
 }
 
-// search passes the candidates for a query to it.
+// search passes the candidates for a query to s.
 func (x *vectorIndex) search(s *search, limit int) {
 	own := s.isolator.pointOf(x, &s.vectors[0])
 	x.frame.sketch(own, &s.cells.Sketch)
@@ -128,8 +128,8 @@ func (x *vectorIndex) search(s *search, limit int) {
 	s.scan(x.codes.Len())
 }
 
-// angular is a search by the cosine whose query has more than the indexed vector. The distance between the directions of the
-// vectors alone is then no lower bound of the whole one, as a Euclidean distance is.
+// angular is a search by the cosine whose query has more than the indexed vector. The distance between the directions
+// of the vectors alone is then not a lower bound on the whole distance, unlike with Euclidean distances.
 type angular struct {
 	*search
 	share float64 // the length of the vector in the normalized query

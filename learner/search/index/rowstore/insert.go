@@ -6,7 +6,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/kernels/tight"
 )
 
-// insertable reports whether inserting some entries one by one is cheaper than copying a row.
+// insertable reports whether inserting the entries in one by one is cheaper than copying a row.
 func insertable(row, in Row) bool {
 	const (
 		shortRow   = 32

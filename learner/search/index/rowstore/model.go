@@ -11,7 +11,7 @@ import (
 // Pack appends [{id: {feature number: value}}, feature numbers]. It leaves out the names that
 // only removed rows had.
 func (s *Store) Pack(b []byte) []byte {
-	numbers := make([]uint32, s.features.Len()) // first 1 for those in use
+	numbers := make([]uint32, s.features.Len()) // at first, 1 marks the features in use
 	for _, row := range s.rows {
 		for _, e := range row {
 			numbers[e.Feature] = 1

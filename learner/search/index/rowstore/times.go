@@ -9,16 +9,16 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 )
 
-// times has when values were set and rows were removed, so that servers can merge their copies of
-// a row. Times are in nanoseconds since 1970; 0 is unknown.
+// times records when values were set and rows were removed, so that servers can merge their copies
+// of a row. Times are in nanoseconds since 1970; 0 is unknown.
 type times struct {
 	set          map[string]Times
 	removed      map[string]uint64
 	removedBytes int // the memory of removed
 }
 
-// Times are those of the entries of a row. There is only one if all are the same, and none if
-// they are unknown.
+// Times are the times at which the entries of a row were set. There is only one if all are the
+// same, and none if they are unknown.
 type Times []uint64
 
 // At returns the time of an entry.
@@ -37,7 +37,7 @@ func (s *Store) Times(id []byte) (set Times, removed uint64) {
 	return s.set[string(id)], s.removed[string(id)]
 }
 
-// SetTimes replaces the times of a row's values. A row without any gets that of the feature "".
+// SetTimes replaces the times of a row's values. A row without values gets the time of the feature "".
 func (s *Store) SetTimes(id []byte, of func(feature string) uint64) {
 	row, ok := s.rows[string(id)]
 	if !ok {
@@ -84,11 +84,11 @@ func (s *Store) ChangeTimes(change func(uint64) uint64) {
 func (s *Store) RemovedIDs(yield func(id string) bool) { maps.Keys(s.removed)(yield) }
 
 const (
-	maxRemovedBytes = 32 << 20 // beyond which the oldest removals are dropped
-	removalBytes    = 48       // besides the id
+	maxRemovedBytes = 32 << 20 // beyond this size, the oldest removals are dropped
+	removalBytes    = 48       // the memory of a removal, besides its id
 )
 
-// MarkRemoved records that a client has removed a row at a time, unless that is 0.
+// MarkRemoved records that a client has removed a row at the given time, unless it is 0.
 func (s *Store) MarkRemoved(id []byte, at uint64) {
 	last, ok := s.removed[string(id)]
 	if at <= last {
@@ -141,7 +141,7 @@ func (row Row) find(feature uint32) (int, bool) {
 
 var errTimes = errors.New("the times are those of other rows")
 
-// State implements engine.Stateful: models have no times.
+// State implements engine.Stateful. It saves the times, which models do not store.
 func (s *Store) State(state *engine.State) {
 	passIDs(state, s.set, len(s.rows), func(id string) {
 		list, size := s.set[id], len(s.rows[id])
@@ -167,7 +167,7 @@ func (s *Store) State(state *engine.State) {
 	})
 }
 
-// passIDs passes the keys of a map, each followed by what value passes.
+// passIDs saves or restores the keys of a map, and calls value for the value of each.
 func passIDs[T any](s *engine.State, m map[string]T, limit int, value func(id string)) {
 	ids := slices.Sorted(maps.Keys(m))
 	for i := range s.Len(len(ids), limit) {

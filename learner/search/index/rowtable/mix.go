@@ -19,19 +19,19 @@ type sharing struct {
 	// Changed, if set, is called after rows of other servers have been stored.
 	Changed func()
 
-	// marks are the times up to which the rows of each owner have been
-	// received, + 1. Peers receive them and send later rows.
+	// marks holds, for each owner, 1 + the time up to which its rows have been received. Peers get
+	// the marks and send later rows.
 	marks []uint64
-	// shared is the time up to which all servers have this server's rows, + 1.
+	// shared is 1 + the time up to which all servers have this server's rows.
 	shared uint64
 
-	sending bool                // between Diff and Put
-	sent    uint64              // the time up to which this server's rows were sent, + 1
-	deleted map[string]struct{} // this server's rows that were deleted since
-	cleared bool                // whether all rows were deleted since
+	sending bool                // true between Diff and Put
+	sent    uint64              // 1 + the time up to which this server's rows were sent
+	deleted map[string]struct{} // this server's rows that were deleted since Diff
+	cleared bool                // whether all rows were deleted since Diff
 
-	// removals are the times at which this server has removed rows since the last
-	// MIX, or nil if it does not share that.
+	// removals are the times at which this server has removed rows since the last MIX, or nil if it
+	// does not share removals.
 	removals map[string]uint64
 	// Removed, if set, is called for each row that another server has removed.
 	Removed func(id []byte)
@@ -153,7 +153,7 @@ type record struct {
 	id, owner []byte
 	clock     uint64
 	removed   bool
-	words     []uint64 // of all columns
+	words     []uint64 // the words of all columns
 	doubles   []float64
 	vectors   []vectorReader // by column
 }
@@ -213,9 +213,9 @@ func check(r *mpack.Reader, f format) (int, error) {
 	return n, d.Err()
 }
 
-// Put implements engine.Mixable. New rows are appended; others replace the row
-// with the same id unless that is later. Rows set since Diff stay in the diff,
-// because they are later than what was sent. Rows deleted since stay deleted.
+// Put implements engine.Mixable. New rows are appended; others replace the row with the same id
+// unless the stored row is newer. Rows set since Diff stay in the diff, because they are later than
+// what was sent. Rows deleted since stay deleted.
 func (t *Table) Put(r *mpack.Reader) (ok bool, err error) {
 	raw, err := r.Raw()
 	if err != nil {
@@ -257,7 +257,7 @@ func (t *Table) enter(r *mpack.Reader, echo bool) error {
 			t.marks = marks
 		}
 	}()
-	removed := map[string]uint64{} // by servers of this message
+	removed := map[string]uint64{} // the rows that this message removes
 	for range n {
 		x.read(d, t.format())
 		if err := t.enterRow(&x, echo, removed); err != nil {
@@ -330,8 +330,8 @@ func (t *Table) enterRow(x *record, echo bool, removed map[string]uint64) error 
 	return nil
 }
 
-// enterRemoval removes a row that a server has removed, unless it was set again later.
-// When a removal of this server returns, all others have it.
+// enterRemoval removes a row that a server has removed, unless it was set again later. Once this
+// server's own removal comes back in a MIX result, all other servers have it.
 func (t *Table) enterRemoval(x *record, own bool) {
 	if clock, ok := t.removals[string(x.id)]; ok && own && clock == x.clock {
 		delete(t.removals, string(x.id))

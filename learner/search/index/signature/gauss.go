@@ -78,7 +78,7 @@ func ln(x float32) float32 {
 
 var (
 	fourOverPi       = f32(0x3fa2f983)
-	quarterPi        = [3]float32{f32(0xbf490000), f32(0xb97da000), f32(0xb3222169)} // negative, in parts
+	quarterPi        = [3]float32{f32(0xbf490000), f32(0xb97da000), f32(0xb3222169)} // -π/4, split into three parts
 	cosPoly, sinPoly = [3]float32{f32(0x37ccf5ce), f32(0xbab6061a), f32(0x3d2aaaa5)},
 		[3]float32{f32(0xb94ca1f9), f32(0x3c08839e), f32(0xbe2aaaa3)}
 )

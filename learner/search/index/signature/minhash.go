@@ -25,7 +25,7 @@ const (
 func MinHash(v *fv.Vector, n int, flavor Flavor, dst []uint64) []uint64 {
 	dst = resize(dst, Words(n))
 	const block = 64
-	var least [block]float64 // in single precision
+	var least [block]float64 // the smallest number of each bit, rounded to single precision
 	for w := range dst {
 		base, m := w*block, min(block, n-w*block)
 		for j := range least {

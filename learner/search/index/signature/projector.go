@@ -17,10 +17,9 @@ type Projector struct {
 	scratch sync.Pool // of *[]float32, n long
 }
 
-// NewProjector returns a Projector on n directions, at least 1. If threads is
-// more than 1, features are summed in that number of blocks, sequentially,
-// which only changes the rounding of sums. The deviates of at least the given
-// number of features are cached, or more if they need little memory.
+// NewProjector returns a Projector on n directions, at least 1. If threads is more than 1, features
+// are summed in that number of blocks, sequentially, which only changes the rounding of sums. The
+// deviates of at least the given number of features are cached, or more if they need little memory.
 func NewProjector(n, threads, features int) *Projector {
 	p := &Projector{n: n, threads: threads, cache: newCache(n, features)}
 	p.scratch.New = func() any { s := make([]float32, n); return &s }

@@ -58,7 +58,7 @@ func shiftLeft24(a, b, c, d uint32) [4]uint32 {
 	return [4]uint32{a << 24, b<<24 | a>>8, c<<24 | b>>8, d<<24 | c>>8}
 }
 
-// shiftRight24 shifts to the right.
+// shiftRight24 is like shiftLeft24, but shifts to the right.
 func shiftRight24(a, b, c, d uint32) [4]uint32 {
 	return [4]uint32{a>>24 | b<<8, b>>24 | c<<8, c>>24 | d<<8, d >> 24}
 }

@@ -6,17 +6,17 @@ import (
 	"github.com/jubatus/jubatus-go/learner/features/fv"
 )
 
-// suits reports whether the network can add anything to a linear model of some inputs.
+// suits reports whether the network can add anything to a linear model of these inputs.
 func suits(inputs []fv.Input) bool {
 	return len(inputs) <= fv.MaxInputs && (len(inputs) > 1 || len(inputs) == 1 && inputs[0].IsNumber)
 }
 
 const (
-	// A number activates the two nearest of some knots, so that the first layer learns any piecewise
+	// A number activates the two nearest of the knots, so that the first layer learns any piecewise
 	// linear function of it.
 	knots     = 24
 	knotValue = 0.8
-	furthest  = 5 // standard deviations
+	furthest  = 5 // the limit of a standardized number, in standard deviations
 	// usualInputs is the number of inputs beyond which they are scaled down.
 	usualInputs = 16
 )
@@ -27,7 +27,7 @@ type signal struct {
 	x    float32
 }
 
-// signals are those of one datum.
+// signals are the first layer's inputs for one datum.
 type signals struct {
 	list   []signal
 	factor float64
@@ -52,7 +52,7 @@ func (s *signals) addNumber(hash uint64, z float64) {
 		signal{slot(knot), float32((1 - upper) * knotValue * s.factor)}, signal{slot(knot + 1), float32(upper * knotValue * s.factor)})
 }
 
-// set sets the signals of a datum, without the inputs of the column with a key.
+// set sets the signals of a datum, without the inputs of the column whose key is without.
 func (s *signals) set(inputs []fv.Input, without []byte) {
 	s.begin(len(inputs))
 	for i := range inputs {

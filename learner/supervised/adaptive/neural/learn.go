@@ -19,14 +19,14 @@ func (n *Network) LearnLabel(inputs []fv.Input, a *Answer, label string) {
 	})
 }
 
-// LearnValue learns the value of a datum. a is its answer from Blend, which was in the scale before.
-// after is that of all values with this one.
+// LearnValue learns the value of a datum. a is its answer from Blend, in the scale before. after is
+// the scale of all values including this one.
 func (n *Network) LearnValue(inputs []fv.Input, a *Answer, value float64, before, after fv.Scale) {
 	n.target = after
 	n.learn(n.ring.convert(inputs, "", value), a, func(int) float64 { return before.Score(value) })
 }
 
-// learn learns an example. truth returns the right one of the answer's values.
+// learn learns an example. truth returns the correct value for each element of the answer.
 func (n *Network) learn(x example, a *Answer, truth func(i int) float64) {
 	// In further passes over the same data, the network would seem infallible.
 	if n.ring.repeats(&x) {
@@ -65,7 +65,7 @@ func (n *Network) batch() uint64 {
 	return uint64(min(1+n.rows/32, maxBatch))
 }
 
-// train lets the weights learn the next row of the ring, after some earlier ones.
+// train lets the weights learn the next row of the ring, after replaying a few earlier rows.
 func (n *Network) train(p *pass) {
 	const longest = 4096 // rows over which the weights are averaged
 	available := len(n.ring.rows) - int(n.ring.added-n.trained) + 1
@@ -110,7 +110,7 @@ func (n *Network) step(p *pass, x *example) {
 // regress is the least-squares estimate of how far to move from one answer towards another.
 type regress struct{ product, square float64 }
 
-// share returns the estimate less about its standard error, so that a lucky streak counts little.
+// share returns the estimate minus about one standard error, so that a lucky streak counts little.
 func (r regress) share() float64 {
 	const caution = 0.6
 	return min(max((r.product-caution*math.Sqrt(r.square))/(r.square+1), 0), 1)
@@ -130,7 +130,7 @@ const (
 	ofNetwork        // the network against the linear model
 )
 
-// learn compares the answers to a datum with the truth, when a number of rows have been learned.
+// learn compares the answers to a datum with the truth, given the number of rows learned so far.
 func (t *trust) learn(a *Answer, truth func(i int) float64, rows float64) {
 	fresh, keep := t[ofCurrent].share(), 1-max(0.001, 5/(rows+6))
 	for i := range t {

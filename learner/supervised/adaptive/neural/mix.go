@@ -20,12 +20,12 @@ type progress struct{ seen, trained float64 }
 
 // exchange is a server's part in MIX. Rows are counted as by ring.added.
 type exchange struct {
-	mixed uint64 // the rows that the last result has
+	mixed uint64 // the rows that the last MIX result includes
 
 	unsettled uint64 // the rows of all servers since settling was last set
 	settling  uint64 // in how many more rounds the server replays its ring if it has no new rows
 
-	waiting  bool // whether the next result has what was sent
+	waiting  bool // whether the next MIX result includes what was sent
 	sent     progress
 	sentRows uint64
 }
@@ -55,8 +55,8 @@ func (n *Network) Diff(b []byte) []byte {
 // they have added much to the model, the servers catch up in some more rounds, each with replays of their rings.
 const (
 	settlingRounds = 3
-	settlingShare  = 16  // much is at least this fraction of all rows: 1/16
-	settlingLeast  = 256 // rows
+	settlingShare  = 16  // settling needs new rows of at least 1/settlingShare of all rows
+	settlingLeast  = 256 // and at least this many new rows
 )
 
 // Unsettled reports whether the network wants another MIX, even without new rows.
@@ -144,7 +144,7 @@ func (f *fold) Add(diff *mpack.Reader) error {
 	return nil
 }
 
-// approach moves all weights towards others by a share. Rows that one side lacks have their first weights.
+// approach moves all weights towards others by a share. Rows that one side lacks have their initial weights.
 func (w *weights) approach(other *weights, share float32) {
 	for _, slot := range other.used {
 		w.use(slot)

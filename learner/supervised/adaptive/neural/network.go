@@ -28,16 +28,16 @@ type Network struct {
 // model is what is saved and mixed.
 type model struct {
 	weights
-	rows    float64 // that all servers have learned
+	rows    float64 // the number of rows that all servers have learned
 	trust   trust
 	version uint64
-	own     progress // since the last MIX
+	own     progress // this server's progress since the last MIX
 }
 
-// local is what stays on a server.
+// local is the state that is neither saved nor mixed.
 type local struct {
 	ring    ring
-	target  fv.Scale // the latest one of a regression
+	target  fv.Scale // a regression's latest scale of targets
 	trained uint64   // the rows of the ring, counted as by ring.added, that the weights have learned
 	watch   watch
 	exchange
@@ -48,11 +48,11 @@ func New(classifies, shared bool) *Network { return &Network{classifies: classif
 
 // Answer is the blended answer to a datum, with reusable memory. The zero value is ready to use.
 type Answer struct {
-	// Labels are those of a classifier in ascending order, and Values their probabilities by the
-	// linear model. For a regression, Values has its standardized estimate. Blend replaces them.
+	// Labels are a classifier's labels in ascending order, and Values their probabilities by the linear
+	// model. For a regression, Values has its standardized estimate. Blend replaces the values.
 	Labels []string
 	Values []float64
-	// Share is that of the network in the blend, from 0 to 1.
+	// Share is the network's share in the blend, from 0 to 1.
 	Share float64
 
 	consulted          bool
@@ -60,13 +60,13 @@ type Answer struct {
 	pass               pass
 }
 
-// Handles reports whether the network learns a datum with some inputs, in a model with a number of labels.
+// Handles reports whether the network learns a datum with these inputs, in a model with that many labels.
 func Handles(inputs []fv.Input, labels int) bool { return suits(inputs) && labels <= MaxLabels }
 
 // Trusted reports whether the network has any share in answers.
 func (n *Network) Trusted() bool { return n.share() > 0 }
 
-// share returns that of the network in answers. A few rows prove nothing.
+// share returns the network's share in answers. A few rows prove nothing.
 func (n *Network) share() float64 {
 	if n.rows < 2*period {
 		return 0
@@ -89,8 +89,8 @@ func (n *Network) Blend(inputs []fv.Input, a *Answer) {
 	}
 }
 
-// consult returns the answer of some weights to the signals, by the answer's labels. It is false if
-// the network has learned none of these.
+// consult returns the answer of one copy of the weights to the signals, by the answer's labels. It
+// returns false if the network has learned none of these labels.
 func (n *Network) consult(a *Answer, which int, dst []float64) ([]float64, bool) {
 	if n.slots == nil || len(n.outputs) == 0 {
 		return dst, false
@@ -119,7 +119,7 @@ func (n *Network) consult(a *Answer, which int, dst []float64) ([]float64, bool)
 // Effect is what a column adds to the network's answer.
 type Effect struct {
 	Key []byte
-	// Values are by label, in log odds against the mean of all labels, or one in standard deviations.
+	// Values are by label, in log odds against the mean of all labels, or for a regression a single value in standard deviations.
 	Values []float64
 }
 
@@ -154,7 +154,7 @@ func (n *Network) Effects(inputs []fv.Input, a *Answer) (effects []Effect) {
 	return effects
 }
 
-// logOdds replaces probabilities by their logarithms, less the mean of these.
+// logOdds replaces probabilities by their logarithms, minus the mean logarithm.
 func logOdds(p []float64) {
 	const least = 1e-9
 	mean := 0.0

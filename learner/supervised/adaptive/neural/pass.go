@@ -43,7 +43,7 @@ func softmax(x []float64) {
 }
 
 const (
-	// sure is the probability of the right label from which on there is nothing to learn.
+	// sure is the probability of the right label at which there is nothing left to learn.
 	sure = 0.998
 	// largestError limits the error of a value, in standard deviations.
 	largestError = 3

@@ -20,7 +20,7 @@ const (
 // latest scale of their column. The zero value is empty.
 type ring struct {
 	rows   []example // the oldest first
-	added  uint64    // rows, including those that were dropped
+	added  uint64    // the number of rows ever added, including dropped rows
 	values int
 
 	columns []column
@@ -51,7 +51,7 @@ type column struct {
 	scale fv.Scale
 }
 
-// convert returns the example for some inputs, and records the scales of their columns.
+// convert returns the example for the inputs, and records the scales of their columns.
 func (r *ring) convert(inputs []fv.Input, label string, target float64) example {
 	x := example{values: make([]value, len(inputs)), label: label, target: target}
 	for i := range inputs {
@@ -68,8 +68,8 @@ func (r *ring) convert(inputs []fv.Input, label string, target float64) example 
 	return x
 }
 
-// column returns the index of a column, and adds it if necessary. Only those that the model records
-// are inputs, so their number is bounded.
+// column returns the index of a column, and adds it if necessary. Only columns that the model
+// records are inputs, so their number is bounded.
 func (r *ring) column(hash uint64) int32 {
 	index, ok := r.numbers[hash]
 	if !ok {
@@ -91,7 +91,7 @@ func (x *example) fingerprint() uint64 {
 }
 
 // repeats counts an example, and reports whether it belongs to a further pass over the same data:
-// many rows in a row were in the ring already, although its rows are mostly different.
+// many consecutive rows were in the ring already, although its rows are mostly different.
 func (r *ring) repeats(x *example) bool {
 	const chance = 8 // rows that may repeat by chance
 	if r.prints[x.print] == 0 {
@@ -140,7 +140,7 @@ func (r *ring) erase(label string) {
 	}
 }
 
-// signals sets those of an example.
+// signals sets s to the signals of an example.
 func (r *ring) signals(s *signals, x *example) {
 	s.begin(len(x.values))
 	for _, v := range x.values {
@@ -155,7 +155,7 @@ func (r *ring) signals(s *signals, x *example) {
 
 var errRing = errors.New("the rows of the network are not valid")
 
-// state passes all of a ring, which is empty if it is read.
+// state saves or restores the whole ring, which must be empty when it is restored.
 func (r *ring) state(s *engine.State) {
 	const maxColumns = 1 << 20
 	for i := range s.Len(len(r.columns), maxColumns) {
@@ -184,7 +184,7 @@ func (r *ring) state(s *engine.State) {
 	}
 }
 
-// passExample passes an example, and returns the one that was read.
+// passExample saves or restores an example, and returns the restored one.
 func (r *ring) passExample(s *engine.State, x example) example {
 	label := []byte(x.label)
 	s.Bytes(&label)

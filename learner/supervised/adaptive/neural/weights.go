@@ -11,7 +11,7 @@ import (
 // Names of inputs are hashed into slots. Each slot has a row of weights, and so has each unit of the
 // first layer and each output. Unit 0 of both layers is always 1.
 const (
-	valueSlots = 1 << 12 // of numbers and categories
+	valueSlots = 1 << 12 // the slots for numbers and categories
 	knotSlots  = 1 << 12
 	firstUnit  = valueSlots + knotSlots
 	slots      = firstUnit + width
@@ -21,21 +21,21 @@ const width, current, averaged = layers.Width, layers.Current, layers.Averaged
 
 type row = layers.Row
 
-// output is that of a label, or the only one of a regression.
+// output is the output unit of a label, or the only output of a regression.
 type output struct {
 	label string
 	row
 }
 
-// weights are those of a network. The zero value has none yet.
+// weights are a network's weights. The zero value has none yet.
 type weights struct {
 	slots   *[slots]*row // nil for those that are not used
 	used    []uint32
 	outputs []*output // in the order of their labels
 }
 
-// initial returns the first weights of a slot. They depend only on its number, so that all servers
-// start alike.
+// initial returns the starting weights of a slot. They depend only on its number, so that all
+// servers start alike.
 func initial(slot uint32) *row {
 	r := new(row)
 	switch {

@@ -14,11 +14,11 @@ import (
 // Blend describes a number that is derived from a blended answer, such as the score of a label.
 type Blend struct {
 	Total float64
-	Share float64 // of the network
+	Share float64 // the network's share in the blend
 
 	Linear  func(i int) float64           // what feature i adds to the linear model's number
 	Effects []neural.Effect               // empty if the network has no share
-	Network func(e neural.Effect) float64 // what a column adds to the network's
+	Network func(e neural.Effect) float64 // what a column adds to the network's number
 }
 
 // List returns the largest parts of the number: those of a vector's features, whose keys do not repeat,

@@ -20,7 +20,7 @@ type delta struct {
 
 const (
 	rowBytes = 4 + 2*layers.Width
-	removed  = math.MaxUint32 // the key of a label that the model does not have
+	removed  = math.MaxUint32 // the key for a label that the model does not have
 )
 
 // decay is the combined effect of several decays on a row. The zero value is none.
@@ -32,7 +32,7 @@ const (
 	movedAt           // the share of the current weights that the averaged ones gain
 )
 
-// add follows layers.Row.Decay.
+// add accounts for one call of layers.Row.Decay.
 func (d *decay) add(factor, share float64) {
 	left := float64((1 - d[shrunkAt]) * factor)
 	*d = decay{1 - left, 1 - float64((1-d[replacedAt])*(1-share)), min(float64(d[movedAt]*(1-share))+float64(left*share), 1)}
@@ -49,9 +49,9 @@ func readDecay(d *mpack.Decoder) (x decay) {
 	return x
 }
 
-// since returns how the weights differ from earlier ones.
+// since returns how the weights differ from base.
 func (w *weights) since(base *weights) delta {
-	const noise = 1e-5 // of rounding
+	const noise = 1e-5 // the size of rounding errors
 	d := delta{decay: w.decayed, steps: make([]byte, 0, rowBytes*(len(w.rows)+len(w.outputs)))}
 	compare := func(key int, now *layers.Row, before layers.Row, isNew bool) {
 		d.decay.apply(&before)
@@ -82,7 +82,7 @@ func (w *weights) since(base *weights) delta {
 // push adds a key with a row, times a factor.
 func (d *delta) push(key uint32, r *layers.Row, factor float32) {
 	var to [rowBytes]byte
-	var bits uint32 // of the largest absolute value
+	var bits uint32 // the bits of the largest absolute value
 	for which := range r {
 		for _, x := range &r[which] {
 			bits = max(bits, math.Float32bits(x)&^(1<<31))
@@ -100,7 +100,7 @@ func (d *delta) push(key uint32, r *layers.Row, factor float32) {
 	d.keys, d.steps = append(d.keys, key), append(d.steps, to[:]...)
 }
 
-// addTo adds the row of the key with an index, times a factor.
+// addTo adds the row of the key at index to r, times a factor.
 func (d *delta) addTo(r *layers.Row, index int, factor float32) {
 	var add layers.Vec
 	for which := range r {
@@ -115,7 +115,7 @@ func (d *delta) step(index int) float32 {
 	return math.Float32frombits(binary.LittleEndian.Uint32(d.steps[index*rowBytes:]))
 }
 
-// relabel gives the outputs other labels: those in numbers, where -1 removes one. nil keeps them.
+// relabel maps the labels of the outputs through numbers, where -1 removes an output. A nil list keeps them.
 func (d *delta) relabel(numbers []int) {
 	for i := 0; i < len(d.keys) && numbers != nil; i++ {
 		if label := int(d.keys[i]) - slots; label >= 0 && label < len(numbers) && numbers[label] >= 0 {
@@ -138,7 +138,7 @@ func (w *weights) advance(d *delta) {
 		return w.output(int(key - slots))
 	}
 	for _, key := range d.keys {
-		row(key) // so that it decays
+		row(key) // add the row, so that it decays
 	}
 	w.each(d.decay.apply)
 	for i, key := range d.keys {
@@ -151,7 +151,7 @@ type mean struct {
 	total  float64
 	decay  decay
 	keys   []uint32
-	rows   []layers.Row // like keys
+	rows   []layers.Row // parallel to keys
 	places map[uint32]int
 }
 
@@ -189,7 +189,7 @@ func (d *delta) append(b []byte) []byte {
 	return mpack.AppendRaw(flat.Append(flat.Append(mpack.AppendArrayHeader(b, 3), d.decay[:]), d.keys), d.steps)
 }
 
-// readDelta reads what append wrote for at most some outputs. The delta refers to the decoder's memory.
+// readDelta reads what append wrote with at most the given number of outputs. The delta refers to the decoder's memory.
 func readDelta(d *mpack.Decoder, outputs int) delta {
 	d.ArrayOf(3)
 	const largestStep = 1e3 // so that no sum overflows

@@ -32,8 +32,8 @@ func (n *Network) Remember(in *Inputs, t Truth) {
 	n.trained++
 }
 
-// Rehearse makes some steps with random rows of the ring. The averaged weights of a young network follow soon, because
-// they would otherwise hardly know the latest labels.
+// Rehearse makes the given number of steps with random rows of the ring. The averaged weights of a
+// young network follow soon, because they would otherwise hardly know the latest labels.
 func (n *Network) Rehearse(p *Pass, c *Context, steps int, seed uint64) {
 	if len(n.ring.examples) == 0 {
 		return
@@ -42,24 +42,24 @@ func (n *Network) Rehearse(p *Pass, c *Context, steps int, seed uint64) {
 		n.step(p, c, &n.ring, n.ring.draw(len(n.ring.examples), layers.Scramble(seed+i)))
 	}
 
-	const parts = 50 // the average covers about one of this many parts of all rows
+	const parts = 50 // the average covers about 1/parts of all rows
 	if n.rows < longest {
 		n.decay(0, parts/max(n.rows, 1))
 	}
 	n.own.trained++ // so that the next diff has the weights
 }
 
-// Forget drops all rows but some latest ones, which contradict them.
+// Forget drops all rows except the given number of latest rows, which contradict the others.
 func (n *Network) Forget(latest int) { n.ring.keep(latest) }
 
-// train lets the weights learn the next row of the ring, after some earlier ones.
+// train lets the weights learn the next row of the ring, after replaying a few earlier rows.
 func (n *Network) train(p *Pass, c *Context) {
 	available := len(n.ring.examples) - int(n.ring.added-n.trained) + 1
 	age := max(n.rows-float64(n.ring.added-n.trained)+1, 1)
 	n.trained++
 	n.own.trained++
 	haste := min(300/math.Sqrt(age), 12)
-	if n.shared && age < longest { // MIX averages the progress of servers instead of adding it, which a young network lacks
+	if n.shared && age < longest { // MIX averages the servers' progress instead of adding it, which slows a young network down
 		haste *= 2
 	}
 	replays := max(int(haste), 2)
@@ -68,7 +68,7 @@ func (n *Network) train(p *Pass, c *Context) {
 	}
 	for i := range replays + 1 {
 		row := available - 1
-		// Replays draw rows by their weights, and a step of their own would count all alike.
+		// Replays draw rows by their weights, whereas a dedicated step for each row would ignore the weights.
 		if i < replays || n.ring.examples[row].Deferred || math.Abs(n.ring.examples[row].Weight-1) > 1e-6 {
 			row = n.ring.draw(available, layers.Scramble(n.trained<<8+uint64(i)))
 		}
@@ -85,7 +85,7 @@ func (n *Network) train(p *Pass, c *Context) {
 
 // step makes one step of gradient descent with a row of a ring.
 func (w *weights) step(p *Pass, c *Context, r *ring, row int) {
-	const sure = 0.998 // the probability of the right label from which on there is nothing to learn
+	const sure = 0.998 // at this probability of the right label, there is nothing left to learn
 	t, in := &r.examples[row].Truth, r.inputs(row)
 	right := slices.Index(c.Labels, t.Label)
 	if right < 0 {
@@ -151,7 +151,7 @@ func Softmax(x []float64) {
 	}
 }
 
-// Settle replays the ring some more times, because no further rows will come.
+// Settle replays the ring a few more times, because no further rows will come.
 func (n *Network) Settle(c *Context) {
 	const passes, period = 4, 128
 	steps := passes * len(n.ring.examples)
@@ -164,8 +164,8 @@ func (n *Network) Settle(c *Context) {
 	}
 }
 
-// Refit makes some steps with rows of the ring, because the shapes of their numbers have changed. The earlier
-// weights leave the average.
+// Refit makes the given number of steps with rows of the ring, because the shapes of their numbers
+// have changed. The earlier weights leave the average.
 func (n *Network) Refit(c *Context, steps int) {
 	const parts = 8
 	if n.places == nil || len(n.ring.examples) == 0 || steps < parts {

@@ -6,16 +6,16 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// The result of a MIX is added to the weights that all servers had after the one before, and replaces those of every server.
-// A server then learns those of its rows again that the result lacks, so each row counts once. A server whose diff is the
-// whole result keeps its weights instead, because they already are that result plus those rows.
+// The result of a MIX is added to the weights that all servers had after the previous MIX, and replaces those of every
+// server. A server then learns those of its rows again that the result lacks, so each row counts once. A server whose
+// diff is the whole result keeps its weights instead, because they already are that result plus those rows.
 
 // progress counts the rows that have arrived, and those that the weights have learned.
 type progress struct{ seen, trained float64 }
 
 // exchange is a server's part in MIX. Rows are counted as by ring.added.
 type exchange struct {
-	mixed uint64 // the rows that the last result has
+	mixed uint64 // the rows that the last MIX result includes
 
 	unsettled uint64 // the rows of all servers since settling was last set
 	settling  uint64 // in how many more rounds the server replays its ring if it has no new rows
@@ -55,14 +55,14 @@ func (n *Network) Diff(c *Context) *Diff {
 // every server writes each result to its disk. So while a few rows keep coming, they share a diff. A diff without new rows
 // holds nothing back.
 func (n *Network) holdsBack() bool {
-	const least, most = 32, 256 // rows that share a diff
+	const least, most = 32, 256 // the range of the number of rows that share a diff
 	enough := min(max(n.rows/32, least), most)
 	return n.own.seen > 0 && n.own.trained > 0 && n.own.trained < enough
 }
 
 // HeldBack reports whether a server may have weights that the last result lacks. A MIX without new rows shares them.
 func (n *Network) HeldBack() bool {
-	// Checkpoints do not have lacksWeights, so a restarted server only knows of its own weights.
+	// Checkpoints do not store lacksWeights, so a restarted server only knows about its own weights.
 	return n.lacksWeights || n.own.seen == 0 && n.own.trained > 0
 }
 
@@ -70,8 +70,8 @@ func (n *Network) HeldBack() bool {
 // they have added much to the model, the servers catch up in some more rounds, each with replays of their rings.
 const (
 	settlingRounds = 3
-	settlingShare  = 16  // much is at least this fraction of all rows: 1/16
-	settlingLeast  = 256 // rows
+	settlingShare  = 16  // settling needs new rows of at least 1/settlingShare of all rows
+	settlingLeast  = 256 // and at least this many new rows
 )
 
 // Unsettled reports whether the network wants another MIX, even without new rows.
@@ -92,9 +92,9 @@ func (n *Network) settled(c *Context) *weights {
 	return w
 }
 
-// Put adds the result of a MIX. numbers has the own label for each of the result, or -1, and is nil for a
-// regression. included reports whether the result has the last diff, and alone whether it has no rows of other
-// servers. outdated reports whether a replay of the ring could undo what the result has learned.
+// Put adds the result of a MIX. numbers maps the result's labels to local labels or -1, and is nil for a
+// regression. included reports whether the result has the last diff, and alone whether it has no rows of
+// other servers. outdated reports whether a replay of the ring could undo what the result has learned.
 func (n *Network) Put(result *Diff, numbers []int, included, alone, outdated bool) {
 	n.unsettled += uint64(result.own.seen)
 	if much := max(settlingLeast, result.rows/settlingShare); outdated {
@@ -130,7 +130,7 @@ type Fold struct {
 	busiest Diff
 }
 
-// Add adds a diff. numbers has the fold's label for each of the diff, as for Put.
+// Add adds a diff. numbers maps the diff's labels to the fold's, as for Put.
 func (f *Fold) Add(d *Diff, numbers []int) {
 	f.before = max(f.before, d.rows-d.own.seen)
 	f.sum = progress{f.sum.seen + d.own.seen, f.sum.trained + d.own.trained}
@@ -179,15 +179,15 @@ func (d *Diff) Size() int {
 	return 4*len(d.keys) + len(d.steps)
 }
 
-// ReadDiff reads what Diff.Append wrote for at most some labels.
+// ReadDiff reads what Diff.Append wrote with at most the given number of labels.
 func ReadDiff(d *mpack.Decoder, labels int) *Diff {
 	d.ArrayOf(2)
 	rows, own := readCounts(d)
 	return &Diff{readDelta(d, labels), rows, own}
 }
 
-// Pack appends [counts, weights] and, if these have changed since the last MIX, their decay and what they
-// were. The rows of the ring are not part of a model.
+// Pack appends [counts, weights] and, if the weights have changed since the last MIX, their decay
+// and their earlier values. The rows of the ring are not part of a model.
 func (n *Network) Pack(b []byte) []byte {
 	if !n.shared || n.own.trained == 0 {
 		return n.weights.append(appendCounts(mpack.AppendArrayHeader(b, 2), n.rows, n.own))

@@ -17,18 +17,18 @@ const (
 	stepLabels = 512
 )
 
-// Network is that of a classifier or a regression. Methods that change it need exclusive access; the
-// others may be called concurrently.
+// Network is the neural network of a classifier or a regression. Methods that change it need
+// exclusive access; the others may be called concurrently.
 type Network struct {
 	shared bool
 	weights
-	base weights  // after the last MIX
-	rows float64  // that all servers have given to it
-	own  progress // since the last MIX
+	base weights  // the weights after the last MIX
+	rows float64  // the number of rows that all servers have learned
+	own  progress // this server's progress since the last MIX
 	local
 }
 
-// local is what stays on a server.
+// local is the state that is not mixed.
 type local struct {
 	ring    ring
 	trained uint64 // the rows of the ring, counted as by ring.added, that the weights have learned
@@ -47,14 +47,14 @@ type Column struct {
 // Context is what the network needs of its model.
 type Context struct {
 	Columns []Column
-	Labels  []int        // of the answers, in their order. A regression has 0 for the target, and 1 for its logarithm
+	Labels  []int        // the labels of the answers, in order. A regression has 0 for the target, and 1 for its logarithm
 	Target  *shape.Shape // nil for a classifier
 	Hidden  *Inputs      // the columns and categories that must not count, also in the rows of the ring; nil if there are none
 }
 
 // Inputs are the values of a row.
 type Inputs struct {
-	Columns    []uint32 // the indexes in the context, like Numbers
+	Columns    []uint32 // the column of each number, as an index in the context
 	Numbers    []float64
 	Categories []uint16
 }
@@ -75,7 +75,7 @@ func (in *Inputs) Suits() bool {
 type Pass struct {
 	layers.Pass
 	signals []signal
-	labels  []int // a sample of them
+	labels  []int // a sample of the labels
 	hidden  [layers.Width]*layers.Row
 }
 
@@ -88,17 +88,17 @@ type signal struct {
 // number and one for each category.
 func (p *Pass) Set(c *Context, in *Inputs) {
 	const (
-		// A number activates the two nearest of some knots on its rank, so that the first layer learns any
-		// piecewise linear function of it.
+		// A number activates the two nearest of the knots on its rank, so that the first layer
+		// learns any piecewise linear function of it.
 		knots, knotValue = 32, 0.8
-		furthest         = 5  // standard deviations
-		usualInputs      = 16 // beyond which all are scaled down
+		furthest         = 5  // the limit of a standardized number, in standard deviations
+		usualInputs      = 16 // with more inputs, all are scaled down
 	)
 	factor := min(1, math.Sqrt(usualInputs/float64(len(in.Numbers)+len(in.Categories))))
 	n := len(in.Numbers)
 	s := slices.Grow(p.signals[:0], 1+3*n+len(in.Categories))[:1+3*n+len(in.Categories)]
 	s[0] = signal{0, 1}
-	for i, x := range in.Numbers { // the searches overlap without the logarithms between them
+	for i, x := range in.Numbers { // in a loop without logarithms, the searches overlap in the processor
 		column := &c.Columns[in.Columns[i]]
 		rank, _ := column.Place(x)
 		knot, h := int(rank*knots), column.Hash
@@ -132,7 +132,7 @@ func (p *Pass) hide(in, hidden *Inputs) {
 	}
 }
 
-// Mute leaves out a number, or the category with an index after those of all numbers.
+// Mute leaves out one input. The numbers are indexed first, followed by the categories.
 func (p *Pass) Mute(in *Inputs, input int) {
 	n := len(in.Numbers)
 	if input >= n {
@@ -190,7 +190,7 @@ func (w *weights) connect(p *Pass, which int) bool {
 	return count == len(inputs)
 }
 
-// propagate sets the answer of a connected pass for some labels.
+// propagate sets the answer of a connected pass for the given labels.
 func (w *weights) propagate(p *Pass, labels []int, which int) {
 	p.Outputs = p.Outputs[:0]
 	for _, label := range labels {
@@ -208,7 +208,7 @@ func (w *weights) propagate(p *Pass, labels []int, which int) {
 	p.Forward(&p.hidden, which)
 }
 
-// Outputs returns the number of labels for which the network has weights, or has had some.
+// Outputs returns the number of labels for which the network has weights, or has had weights.
 func (n *Network) Outputs() int { return len(n.outputs) }
 
 // DeleteLabel forgets a label and its rows.

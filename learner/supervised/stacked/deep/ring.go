@@ -17,11 +17,11 @@ const (
 // the latest shape of their column. The zero value is empty.
 type ring struct {
 	examples []example // the oldest first
-	values   Inputs    // of all examples
-	added    uint64    // rows, including those that were dropped
+	values   Inputs    // the values of all examples, concatenated
+	added    uint64    // the number of rows ever added, including dropped rows
 }
 
-// Truth is what a row is to teach.
+// Truth is the label or target of a row, with its weight.
 type Truth struct {
 	Label  int // -1 if it was deleted
 	Target float64
@@ -32,7 +32,7 @@ type Truth struct {
 
 type example struct {
 	Truth
-	// The ends of its values, and the sum of all weights up to it. All continue those of earlier rows, and wrap around.
+	// Where the row's values end, and the sum of all weights up to the row. All are running totals, and wrap around.
 	numbers, categories uint32
 	n, m                uint16 // how many numbers and categories it has
 	weights             uint64
@@ -67,7 +67,7 @@ func (r *ring) keep(n int) {
 	}
 }
 
-// inputs returns those of the row with an index.
+// inputs returns the inputs of row i.
 func (r *ring) inputs(i int) Inputs {
 	first, x := &r.examples[0], &r.examples[i]
 	n, m := x.numbers-first.numbers+uint32(first.n), x.categories-first.categories+uint32(first.m)
@@ -79,7 +79,7 @@ func (r *ring) draw(n int, random uint64) int {
 	start := r.examples[0].weights - r.examples[0].units()
 	at := random % (r.examples[n-1].weights - start)
 	holds := func(i int) bool { return r.examples[i].weights-start > at }
-	// Without weights, the row follows from the number.
+	// If all weights are the usual one, the row follows directly from the random number.
 	if i := int(at / (1/weightUnit + 1)); i < n && holds(i) && (i == 0 || !holds(i-1)) {
 		return i
 	}

@@ -12,23 +12,23 @@ import (
 // Inputs are hashed into slots. Each slot has a row of weights, and so has each unit of the first layer
 // and each output.
 const (
-	valueSlots = 1 << 12 // of numbers and categories
+	valueSlots = 1 << 12 // the slots for numbers and categories
 	knotSlots  = 1 << 12
 	firstUnit  = valueSlots + knotSlots
 	slots      = firstUnit + layers.Width
 )
 
-// weights are those of a network. The zero value has none yet.
+// weights are a network's weights. The zero value has none yet.
 type weights struct {
-	rows    []layers.Row // those of the units, and then of the slots in the order of their first use
-	slots   []uint16     // like rows
+	rows    []layers.Row // the rows of the hidden units, then those of the slots in the order of their first use
+	slots   []uint16     // the slot of each row
 	places  []uint16     // by slot: the index of its row plus 1, or 0
 	outputs []layers.Row // by label; a regression has two
-	decayed decay        // since the last MIX
-	unsent  decay        // since the last diff
+	decayed decay        // the decay since the last MIX
+	unsent  decay        // the decay since the last diff
 }
 
-// initial returns the first weights of a slot, which are the same on all servers.
+// initial returns the starting weights of a slot, which are the same on all servers.
 func initial(slot uint16) (r layers.Row) {
 	switch {
 	case slot < valueSlots:
@@ -39,7 +39,7 @@ func initial(slot uint16) (r layers.Row) {
 	return r
 }
 
-// use returns the row of a slot, and adds it if necessary. That invalidates earlier results.
+// use returns the row of a slot, and adds it if necessary. Adding a row invalidates earlier results.
 func (w *weights) use(slot uint16) *layers.Row {
 	if w.places == nil {
 		w.places = make([]uint16, slots)
@@ -48,7 +48,7 @@ func (w *weights) use(slot uint16) *layers.Row {
 		}
 	}
 	if w.places[slot] == 0 {
-		if n := len(w.rows); n == cap(w.rows) { // append would copy them more often
+		if n := len(w.rows); n == cap(w.rows) { // append would copy the rows more often
 			w.rows = append(make([]layers.Row, 0, min(2*n+layers.Width, slots)), w.rows...)
 		}
 		w.rows, w.slots = append(w.rows, initial(slot)), append(w.slots, slot)
@@ -65,7 +65,7 @@ func (w *weights) output(label int) *layers.Row {
 	return &w.outputs[label]
 }
 
-// set makes the weights a copy of others.
+// set makes the weights a copy of other.
 func (w *weights) set(other *weights) {
 	*w = weights{
 		rows:  append(slices.Grow(w.rows[:0], cap(other.rows)), other.rows...),
@@ -103,7 +103,7 @@ func (w *weights) append(b []byte) []byte {
 	return b
 }
 
-// readWeights reads what append wrote for at most some outputs.
+// readWeights reads what append wrote with at most the given number of outputs.
 func readWeights(d *mpack.Decoder, outputs int) (w weights) {
 	d.ArrayOf(3)
 	used := flat.Read[uint16](d)

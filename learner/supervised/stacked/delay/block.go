@@ -2,7 +2,7 @@ package delay
 
 import "math"
 
-// block is the latest examples, up to those that show whether the groups lag equally far behind the frontier.
+// block collects the latest examples until they show whether the groups lag equally far behind the frontier.
 type block struct {
 	rows   float64
 	groups [groups]sample
@@ -11,18 +11,18 @@ type block struct {
 // sample is the examples of one group in a block.
 type sample struct {
 	rows      float64
-	time, lag float64 // their means
+	time, lag float64 // the mean time and the mean lag of the examples
 	squares   float64 // the sum of the lags' squared distances from their mean
 
 	before   float64 // the group's latest time before the block
 	expected float64 // the group's rows in the last block
 }
 
-// The numbers of a group's examples in a block.
+// The numbers of a group's examples that a block needs.
 const (
 	fewest = 8   // for any comparison
 	enough = 32  // to show that the delays are equal, if their lags vary little
-	plenty = 256 // the same for any lags
+	plenty = 256 // to show that the delays are equal, however the lags vary
 
 	// patience is the number of all examples after which a block no longer waits for a rare group.
 	patience = 1 << 14
@@ -71,10 +71,10 @@ func (b *block) scarcest() float64 {
 	return least
 }
 
-// judgeBlock ends the block if it is conclusive. It only looks now and then, after an example of a group.
+// judgeBlock ends the block if it is conclusive. It is called after each example of a group, but checks only now and then.
 func (d *Detector) judgeBlock(group int) Verdict {
 	const (
-		significant   = 4.5 // standard errors
+		significant   = 4.5 // in standard errors
 		insignificant = 2
 		hour          = 3600
 	)
@@ -89,7 +89,7 @@ func (d *Detector) judgeBlock(group int) Verdict {
 
 	d.slowest = slow.lag + 1
 
-	// The larger deviation stands for both, because a few examples understate theirs.
+	// The larger deviation is used for both groups, because a few examples understate the deviation.
 	deviation := math.Sqrt(max(quick.squares/quick.rows, slow.squares/slow.rows))
 	standardError := deviation * math.Sqrt(1/quick.rows+1/slow.rows)
 	gap, harmless := slow.lag-quick.lag, min(d.span()/1000, hour)

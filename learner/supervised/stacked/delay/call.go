@@ -7,14 +7,14 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// Call tells the calls apart in which examples arrive. It must count all of them, with or without a time. The zero value has
-// counted none.
+// Call tracks which call each example belongs to. It must count all examples, with or without a
+// time. The zero value has counted none.
 type Call struct {
 	number     float64
 	size, left float64
 }
 
-// Count counts an example of a call with some size. The size 0 is that of a single example.
+// Count counts an example of a call with batch examples. A batch of 0 means a single example.
 func (c *Call) Count(batch uint64) {
 	size := float64(max(batch, 1))
 	if c.left <= 0 || size != c.size {

@@ -17,7 +17,7 @@ import (
 type Row struct {
 	Time  float64
 	Class int  // the number of its label, or of the range of its target
-	Call  Call // after it has counted the example
+	Call  Call // the call's state after it has counted the example
 }
 
 // Verdict is what the latest examples show.
@@ -30,12 +30,12 @@ const (
 	Unequal                // some labels arrive sooner
 )
 
-// groups is the number of classes that a detector distinguishes. Further ones share a group.
+// groups is the number of classes that a detector distinguishes. Further classes share a group.
 const groups = 8
 
 // Detector follows one column of times. The zero value has seen none. It has only numbers, so that it is easily stored.
 type Detector struct {
-	// These describe all examples.
+	// The following fields describe all examples.
 	rows     float64
 	earliest float64
 	counts   [groups]float64
@@ -50,7 +50,7 @@ type Detector struct {
 	slowest float64
 }
 
-// Add follows an example, whose time must not be wild.
+// Add observes an example, whose time must not be an outlier.
 func (d *Detector) Add(row Row) Verdict {
 	group := row.Class % groups
 	d.block.add(group, row.Time, d.frontier.lag(row))
@@ -75,8 +75,8 @@ func (d *Detector) count(group int, time float64) {
 	d.followTail(group, time)
 }
 
-// Overrules reports whether no label arrives late enough to explain the gap in another column. That is then something like the
-// date of a sign-up, and what it tells about the labels is true.
+// Overrules reports whether no label arrives late enough to explain the gap in another column. That
+// column is then something like a sign-up date, and its relation to the labels is real.
 func (d *Detector) Overrules(other *Detector) bool {
 	return d.slowest > 0 && d.span() > 0 && d.slowest < other.suspect.gap/2
 }
@@ -91,12 +91,12 @@ func (d *Detector) span() (span float64) {
 	return span
 }
 
-// frontier is the latest time of the examples before the present call. Its order within a call means nothing. It is only that of
-// this block and the last one, so a wrong clock does no lasting harm.
+// frontier is the latest time of the examples before the current call, since the order within a call means
+// nothing. It covers only this block and the previous one, so a wrong clock does no lasting harm.
 type frontier struct {
 	blocks     [2]float64 // the latest times of this block and of the last one
 	beforeCall float64
-	call       float64 // the number of the present one; 0 before the first example
+	call       float64 // the number of the current call; 0 before the first example
 }
 
 // lag returns how far an example is behind the frontier.

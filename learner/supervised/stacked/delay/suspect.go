@@ -5,17 +5,17 @@ package delay
 //
 // Time also advances from one shuffled file to the next. But there the slow group then passes all dates of the earlier file.
 type suspect struct {
-	gap       float64 // between the lags in the last block; 0 if there is no suspicion
+	gap       float64 // the difference between the groups' lags in the last block; 0 if there is no suspicion
 	quickTime float64 // the mean time of the quick group in that block
 
-	advances    float64 // the number of latest blocks in a row in which time has advanced
-	quickBefore float64 // quickTime before these
+	advances    float64 // the number of consecutive latest blocks in which time has advanced
+	quickBefore float64 // quickTime before those blocks
 	strikes     float64 // the number of advances since the slow group has last passed the quick one's dates
 }
 
-// judge follows a block, in which the lags of a group have a deviation.
+// judge evaluates a block. deviation is the standard deviation of the lags within a group.
 func (s *suspect) judge(quick, slow *sample, deviation float64) Verdict {
-	const certain = 3 // strikes; the start of a file can cause two
+	const certain = 3 // the strikes needed for a verdict; the start of a file can cause two
 
 	reached := s.quickBefore
 	if quick.advances() || slow.advances() {

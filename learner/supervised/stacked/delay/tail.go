@@ -1,14 +1,14 @@
 package delay
 
-// tail is the examples that are later than all of the most frequent group. If the labels have really changed, there are as many
-// examples in an hour as before. If the frequent label only has yet to arrive, there are far fewer.
+// tail is the examples that are later than all examples of the most frequent group. If the labels have really changed,
+// there are as many examples in an hour as before. If the frequent label only has yet to arrive, there are far fewer.
 type tail struct {
 	major       float64 // the most frequent group
 	rows        float64
-	first, last float64 // their earliest and latest time
+	first, last float64 // the earliest and the latest time in the tail
 	pause       float64 // the largest step of the latest time, which may be a night or an outage
 	since       float64 // the number of all examples from the tail's first one on
-	verdicts    float64 // how often it has been found thin
+	verdicts    float64 // how often the tail has been found to have too few examples
 }
 
 // followTail adds an example that has been counted.
@@ -35,10 +35,10 @@ func (d *Detector) followTail(group int, time float64) {
 	}
 }
 
-// judgeTail compares the tail's examples with those that its time would usually have.
+// judgeTail compares the number of examples in the tail with the usual number for its time span.
 func (d *Detector) judgeTail() Verdict {
 	const (
-		enough     = 16 // examples
+		enough     = 16 // the examples needed for a verdict
 		thin, full = 1.0 / 3, 2.0 / 3
 	)
 	t := &d.tail
@@ -48,7 +48,8 @@ func (d *Detector) judgeTail() Verdict {
 		return Open
 	}
 
-	// If other examples arrive in between, the order is random, and the tail is a part of only those since its first one.
+	// If other examples arrive in between, the order is random, and the tail is compared only with the examples since its first
+	// one.
 	compared, unbroken := t.since, t.since == t.rows
 	if unbroken {
 		compared = d.rows
@@ -61,7 +62,7 @@ func (d *Detector) judgeTail() Verdict {
 		return Unequal
 	}
 
-	// The first examples of a shuffled file look thin, too, until the others have come.
+	// The first examples of a shuffled file look sparse, too, until the others have arrived.
 	if t.verdicts > 0 && unbroken && t.rows > full*usual {
 		t.verdicts = 0
 		return Equal

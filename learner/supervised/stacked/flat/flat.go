@@ -38,7 +38,7 @@ func Append[T Number](b []byte, list []T) []byte {
 	return AppendPart(mpack.AppendRawHeader(b, len(memory(list))), list)
 }
 
-// AppendPart appends some numbers of an array whose header has been appended.
+// AppendPart appends part of the numbers of an array whose header has been appended.
 func AppendPart[T Number](b []byte, list []T) []byte {
 	all := append(b, memory(list)...)
 	reorder[T](all[len(b):])
@@ -73,7 +73,7 @@ func Fill[T float32 | float64](d *mpack.Decoder, to []T, limit float64) {
 	copy(to, list)
 }
 
-// AppendFields appends an array with the values of some variables.
+// AppendFields appends an array with the values that fields point to.
 func AppendFields(b []byte, fields []*float64) []byte {
 	list := make([]float64, len(fields))
 	for i, x := range fields {
@@ -112,7 +112,7 @@ func (p Pair) Numbers() (a, b float32) {
 	return math.Float32frombits(uint32(p) & 0xffff0000), math.Float32frombits(uint32(p) << 16)
 }
 
-// Excess is 0 if the absolute values of both numbers are below 2 to the power of an exponent, and so not NaN.
+// Excess is 0 if the absolute values of both numbers are below 2^exponent, and so not NaN.
 func (p Pair) Excess(exponent uint32) uint32 {
 	return (uint32(p)&0x7f807f80 + (129-exponent)*0x00800080) & 0x80008000
 }

@@ -1,6 +1,6 @@
 package history
 
-// clock measures how much time has passed in the examples. It never goes back, and stands still while none arrive.
+// clock measures how much time has passed in the examples. It never goes back, and stands still while no examples arrive.
 //
 // All times in a history are those of this clock when an example arrived, not the example's own. So a feature does not depend on
 // how late labels are, and is the same for a query as for an example.
@@ -9,7 +9,7 @@ type clock struct {
 
 	recent  [2]float64 // the times of the last two examples
 	timed   float64    // the number of examples that had a time
-	untimed float64    // the number of those without one since the last of these
+	untimed float64    // the number of examples without a time since the last one with a time
 
 	// latest has the latest time of this generation of examples, and of the last one. Older ones are forgotten, so that a time
 	// in the future stops the clock only for a while.
@@ -17,7 +17,7 @@ type clock struct {
 }
 
 const (
-	generation  = 1024     // examples
+	generation  = 1024     // the examples in a generation
 	longestStep = 31 * day // a wrong time must not make all histories fade
 	untimedStep = 30       // the seconds for which an example counts if the data have no times
 )

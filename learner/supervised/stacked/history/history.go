@@ -18,11 +18,11 @@ type Table struct {
 
 	clock  clock
 	common store // as of the last MIX; everything if the table is not shared
-	own    store // what this server has learned since
+	own    store // what this server has learned since the last MIX
 	unsent store // the part of own that the last diff lacks, while a MIX is running
 	mixing bool
 
-	evicted float64 // the number of ids
+	evicted float64 // the number of evicted ids
 }
 
 // ID is the hash of an id and its column.
@@ -34,12 +34,12 @@ type Series uint16
 // Examples is the series that counts the examples.
 const Examples Series = 0
 
-// SeriesOf returns the series with a hash, which is not Examples.
+// SeriesOf returns the series for a hash. The result is never Examples.
 func SeriesOf(hash uint64) Series { return Series(hash%math.MaxUint16) + 1 }
 
 func (id ID) key(s Series) key { return key(layers.Scramble(uint64(id))).counts() | key(s) }
 
-// Advance lets time pass, for an example with a time in seconds.
+// Advance advances the clock for an example with a time, in seconds.
 func (t *Table) Advance(time float64) { t.clock.advance(time) }
 
 // Tick is like Advance for an example without a time.
@@ -84,7 +84,7 @@ type Past struct {
 	now float64
 }
 
-// Past returns that of a series, if there is one.
+// Past returns the sums of an id's series, or false if there are none.
 func (t *Table) Past(id ID, s Series) (p Past, ok bool) {
 	p.sums, ok = t.find(id.key(s))
 	p.now = t.clock.now
@@ -94,7 +94,7 @@ func (t *Table) Past(id ID, s Series) (p Past, ok bool) {
 // Sums returns the sums for each half-life, as they have faded by now.
 func (p *Past) Sums() [Spans]float64 { return p.fadedTo(p.now) }
 
-// Per returns the sums divided by those of the series that has counted their examples, or 0 where that is 0.
+// Per returns the sums divided by counts, the series that has counted their examples, or 0 where the count is 0.
 func (p *Past) Per(counts *Past) (means [Spans]float64) {
 	at := max(p.at, counts.at)
 	sums, n := p.fadedTo(at), counts.fadedTo(at)
@@ -112,22 +112,22 @@ func (t *Table) Bytes() float64 { return t.common.bytes() + t.own.bytes() }
 // Evicted returns how many ids have been dropped for lack of memory.
 func (t *Table) Evicted() float64 { return t.evicted }
 
-// Admits reports whether an id may be added to. A shared table evicts only in a MIX, so until then it refuses new ids
-// beyond a number of bytes.
+// Admits reports whether Add may be called for an id. A shared table evicts only in a MIX, so until
+// then it refuses new ids once it takes more than room bytes.
 func (t *Table) Admits(id ID, room float64) bool {
 	full := t.Shared && room > 0 && t.own.bytes() > room/4
 	return !full || t.own.find(id.key(Examples)) != nil
 }
 
-// Evict drops the ids with the fewest recent examples if the table takes more than some bytes, where 0 means any.
+// Evict drops the ids with the fewest recent examples if the table takes more than room bytes; 0 means no limit.
 func (t *Table) Evict(room float64) {
-	const kept = 0.75 // of the room, so that evictions are rare
+	const kept = 0.75 // the share of the room that an eviction leaves, so that evictions are rare
 	s := &t.common
 	if room == 0 || s.bytes() <= room {
 		return
 	}
 
-	// All series of an id have its rank, and so go together.
+	// All series of an id have the id's rank, and so are evicted together.
 	type ranked struct {
 		rank float64
 		id   key
@@ -152,7 +152,7 @@ func (t *Table) Evict(room float64) {
 	t.common = rest
 }
 
-// rank returns the logarithm of an id's faded number of examples, plus what all ids have in common.
+// rank returns the logarithm of an id's faded number of examples, plus an offset that is the same for all ids.
 func (s *store) rank(counts key) float64 {
 	sum := s.find(counts)
 	if sum == nil || sum.values[Months] <= 0 {

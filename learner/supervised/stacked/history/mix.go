@@ -9,10 +9,10 @@ import (
 type Diff struct {
 	clock clock
 	added store
-	room  float64 // the least that a server has; 0 means any
+	room  float64 // the lowest memory limit of any server; 0 means no limit
 }
 
-// Diff returns that of the table, which may take some bytes. It shares the table's memory.
+// Diff returns the table's diff. room is the table's memory limit in bytes. The diff shares the table's memory.
 func (t *Table) Diff(room float64) *Diff {
 	t.unsent, t.mixing = store{}, true
 	return &Diff{t.clock, t.own, room}
@@ -29,7 +29,7 @@ func (x *Diff) Add(other *Diff) {
 	x.added.addAll(&other.added)
 }
 
-// Put applies the result of a MIX. included reports whether that has the table's last diff. All servers evict the same ids.
+// Put applies the result of a MIX. included reports whether the result has the table's last diff. All servers evict the same ids.
 func (t *Table) Put(result *Diff, included bool) {
 	if included && t.mixing {
 		t.own = t.unsent

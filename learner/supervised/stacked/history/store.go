@@ -48,7 +48,7 @@ func (s *store) addAll(other *store) {
 	}
 }
 
-// bytesPerEntry includes that for the index.
+// bytesPerEntry is the memory of an entry, including its share of the index.
 const bytesPerEntry = 56
 
 func (s *store) bytes() float64 { return bytesPerEntry * float64(len(s.entries)) }

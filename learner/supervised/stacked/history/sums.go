@@ -17,7 +17,7 @@ const (
 	Days
 	Months
 	Years
-	Spans // their number
+	Spans // the number of spans
 )
 
 // halfLives are in seconds. Each is about 16 times the one before.
@@ -26,7 +26,7 @@ var halfLives = [Spans]float64{3 * hour, 2 * day, 30 * day, 480 * day}
 // largestSum keeps sums finite.
 const largestSum = 1e36
 
-// key identifies a series of an id: the upper bits are a hash of the id, and the others one of the series.
+// key identifies a series of an id: the upper bits are a hash of the id, and the lower bits a hash of the series.
 type key uint64
 
 const seriesBits = 16
@@ -34,13 +34,13 @@ const seriesBits = 16
 // counts returns the key of the series that counts all examples of the same id.
 func (k key) counts() key { return k >> seriesBits << seriesBits }
 
-// sums are those of a series for each half-life, as they were at a time. Sums of different servers add up.
+// sums are a series' sums for each half-life, as of one time. Sums of different servers add up.
 type sums struct {
 	at     float64
 	values [Spans]float32
 }
 
-// fadedTo returns the values at a time that is not earlier.
+// fadedTo returns the values at a time that must not precede that of the sums.
 func (s *sums) fadedTo(time float64) (values [Spans]float64) {
 	for i, x := range s.values {
 		values[i] = float64(x)

@@ -13,30 +13,30 @@ const furthestMean = 1.7
 // cellFactor returns the factor for the sum of a cell's steps, from the sums of their absolute values and of their squares.
 func cellFactor(size, squares float32) float32 {
 	const tiny = 1e-30
-	share := min((float64(squares)+tiny)/(float64(size)*float64(size)+tiny), 1) // 1 / the number of nodes
+	share := min((float64(squares)+tiny)/(float64(size)*float64(size)+tiny), 1) // 1 / the number of servers
 	root := math.Sqrt(share)
 	return float32(min(root*math.Sqrt(root), furthestMean*share)) // share to the power of 3/4, within the limit
 }
 
 // stepSizes has the sums for cellFactor. Most features are in a single diff, and need none.
 type stepSizes struct {
-	// sums has the absolute steps in the place of weights, and their squares in that of lags.
+	// sums is a table whose weights hold the sums of absolute steps, and whose lags hold the sums of their squares.
 	sums table
 	// places has the row in sums for each feature of the fold, or 0.
 	places []uint32
 
-	// The rest is reusable memory.
+	// The remaining fields are reusable memory.
 	earlier change
 	factors []float32
 }
 
 func newStepSizes() *stepSizes { return &stepSizes{sums: newWeights(1, true).tables[0]} }
 
-// addByCell adds the change of a server to a wide sum, and overwrites it. Only its squares are weighted by the server's share.
-// numbers is as for Fold.Add.
+// addByCell adds the change of a server to a wide sum, and overwrites x. Only its squares are
+// weighted by the server's share. numbers is as for Fold.Add.
 func (f *Fold) addByCell(id uint32, x *change, share float32, numbers []int) {
 	s, r := f.sizes, &x.rows[0]
-	if weight, lag := r[weightAt], r[lagAt]; weight != 0 || lag != 0 { // of a narrow diff
+	if weight, lag := r[weightAt], r[lagAt]; weight != 0 || lag != 0 { // only a narrow diff has weights in its rows
 		x.cells = append(x.cells, labeled{0, -weight / 2, -lag / 2}, labeled{1, weight / 2, lag / 2})
 	}
 
@@ -57,7 +57,7 @@ func (f *Fold) addByCell(id uint32, x *change, share float32, numbers []int) {
 	}
 }
 
-// add adds the sizes of some steps, which it overwrites. numbers and labels are as for table.merge.
+// add adds the sizes of the steps in cells, which it overwrites. numbers and labels are as for table.merge.
 func (s *stepSizes) add(id uint32, cells []labeled, numbers []int, labels int) {
 	for i, c := range cells {
 		cells[i].weight, cells[i].lag = abs(c.weight), c.weight*c.weight

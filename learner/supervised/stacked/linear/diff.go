@@ -23,8 +23,8 @@ type Diff struct {
 	records []byte
 	space   int // about how many numbers its cells take in a table; only known if it was read
 
-	starts   Starts // only known if they were set
-	lastName []byte // in the last record, if the diff was read
+	starts   Starts // only known after SetStarts
+	lastName []byte // the name in the last record, if the diff was read
 }
 
 // change is a decoded record, with reusable memory.
@@ -39,9 +39,9 @@ type labeled struct {
 	weight, lag float32
 }
 
-// newDiff returns an empty diff with room for some features of the weights.
+// newDiff returns an empty diff with room for the given number of features.
 func (w *weights) newDiff(features int) *Diff {
-	const cellBytes = 2 // for each number in a table
+	const cellBytes = 2 // the bytes for each number in a table
 	usual := (len(w.index.names) + cellBytes*w.tables[0].used) / max(w.index.Len(), 1)
 	size := features * (8 + 4*len(w.tables) + usual)
 	return &Diff{wide: w.wide(), tables: len(w.tables), hashes: make([]uint64, 0, features), records: make([]byte, 0, size)}
@@ -50,8 +50,8 @@ func (w *weights) newDiff(features int) *Diff {
 // Wide reports whether the diff has weights for each label, not one for the log odds of two.
 func (d *Diff) Wide() bool { return d.wide }
 
-// push adds a feature. It leaves out cells that are no larger than the error of rounding its largest one. A
-// rare feature only keeps those of likely labels, as it would in a sparse span.
+// push adds a feature. It leaves out cells that are no larger than the error of rounding its
+// largest one. A rare feature only keeps the cells of likely labels, as it would in a sparse span.
 func (d *Diff) push(hash uint64, c *change) {
 	precision := float32(1.0 / 256)
 	if count := c.rows[0][countAt]; count > 0 {
@@ -83,7 +83,7 @@ func appendPair(b []byte, x, y float32) []byte {
 
 func abs(x float32) float32 { return math.Float32frombits(math.Float32bits(x) &^ (1 << 31)) }
 
-// uvarint reads a number, which is the largest int if it is not valid.
+// uvarint reads a varint. It returns the largest int if the varint is not valid.
 func uvarint(b []byte) (int, []byte) {
 	if len(b) > 0 && b[0] < 0x80 {
 		return int(b[0]), b[1:]
@@ -94,7 +94,7 @@ func uvarint(b []byte) (int, []byte) {
 	return math.MaxInt, nil
 }
 
-// next decodes the first of some records for some labels, and returns the others.
+// next decodes the first record in b into c, given the number of labels, and returns the remaining records.
 func (d *Diff) next(b []byte, c *change, labels int) (rest []byte, valid bool) {
 	const largestExponent = 80 // so that numbers are below largest
 	excess := uint32(0)
@@ -138,8 +138,8 @@ func (d *Diff) Append(b []byte) []byte {
 	return mpack.AppendRaw(flat.Append(mpack.AppendBool(mpack.AppendArrayHeader(b, 3), d.wide), d.hashes), d.records)
 }
 
-// Attach adds up to 65,535 bytes that release 1.4.0 ignores, if the diff has the feature with a hash. They
-// are the name in a last record of that feature, which changes no weight.
+// Attach adds up to 65,535 bytes that release 1.4.0 ignores, if the diff has the feature with the given hash.
+// The bytes are stored as the name in a last record of that feature, which changes no weight.
 func (d *Diff) Attach(hash uint64, attachment []byte) {
 	if len(attachment) > 0 && slices.Contains(d.hashes, hash) {
 		d.push(hash, &change{name: attachment})
@@ -157,7 +157,7 @@ func (d *Diff) Attachment(hash uint64) []byte {
 // Size returns about how many bytes Append appends.
 func (d *Diff) Size() int { return 8*len(d.hashes) + len(d.records) }
 
-// ReadDiff reads what Diff.Append wrote for n models and some labels. The diff refers to the decoder's memory.
+// ReadDiff reads what Diff.Append wrote for n models and the given number of labels. The diff refers to the decoder's memory.
 func ReadDiff(d *mpack.Decoder, n, labels int) *Diff {
 	d.ArrayOf(3)
 	x := &Diff{wide: d.Bool(), tables: n, hashes: flat.Read[uint64](d), records: d.Raw()}
@@ -176,8 +176,8 @@ func ReadDiff(d *mpack.Decoder, n, labels int) *Diff {
 	return x
 }
 
-// each yields the changes of a valid diff with the numbers of their features, and adds those that are unknown.
-// It reserves room for as many in each of some further diffs.
+// each yields the changes of a valid diff with the numbers of their features, and adds those that
+// are unknown. It also reserves room for the given number of further diffs of the same size.
 func (w *weights) each(d *Diff, further int, yield func(id uint32, c *change)) {
 	ids, unknown := make([]uint32, len(d.hashes)), 0
 	for i, hash := range d.hashes {
@@ -201,7 +201,7 @@ func (w *weights) each(d *Diff, further int, yield func(id uint32, c *change)) {
 			w.tables[0].prefetch(ids[i:min(i+2*ahead, len(ids))])
 		}
 		if id == 0 {
-			if id = w.index.Find(d.hashes[i]); id == 0 { // unless the diff has it twice
+			if id = w.index.Find(d.hashes[i]); id == 0 { // look again, because the diff may have the feature twice
 				id = w.reserve(w.index.Add(d.hashes[i], "", "", c.name))
 			}
 		}
@@ -212,7 +212,8 @@ func (w *weights) each(d *Diff, further int, yield func(id uint32, c *change)) {
 // ahead is the number of features whose memory is loaded together.
 const ahead = 16
 
-// prefetch starts to load the rows and spans of some features, and the cells of the first ones, whose spans the last call has loaded.
+// prefetch starts to load the rows and spans of the features in ids, and the cells of the first ones, whose spans the last call
+// has loaded.
 func (t *table) prefetch(ids []uint32) {
 	var lines prefetch.Lines
 	for i, id := range ids {
@@ -231,7 +232,7 @@ func (t *table) prefetch(ids []uint32) {
 	lines.Load()
 }
 
-// set sets the change to a feature of some tables, times a factor for each. The count stays whole.
+// set sets c to the values of a feature in the tables, times a factor for each table. The count is not scaled.
 func (c *change) set(tables []table, id uint32, factors [2]float32) {
 	for k := range tables {
 		c.rows[k] = tables[k].rows[id]
@@ -247,7 +248,7 @@ func (c *change) set(tables []table, id uint32, factors [2]float32) {
 	}
 }
 
-// subtract subtracts a feature of some tables.
+// subtract subtracts the values of a feature in the tables.
 func (c *change) subtract(tables []table, id uint32) {
 	for k := range tables {
 		r := &c.rows[k]
@@ -270,14 +271,14 @@ func (c *change) subtract(tables []table, id uint32) {
 	}
 }
 
-// merge adds the row and the cells of a change to a feature, times a factor. The count is added whole. numbers
-// has the own label for each of the change, or -1, and is nil if they are the same.
+// merge adds the row and the cells of a change to a feature, times a factor. The count is added
+// whole. numbers maps the change's labels to local labels or -1, and is nil if they are the same.
 func (t *table) merge(id uint32, add *row, cells []labeled, factor float32, numbers []int, labels int) {
 	r := &t.rows[id]
 	r[squaresAt], r[countAt] = r[squaresAt]+float32(factor*add[squaresAt]), r[countAt]+add[countAt]
 	if weight, lag := add[weightAt], add[lagAt]; !t.wide && numbers == nil {
 		t.add(id, 1, labels, factor*weight, factor*lag)
-	} else if weight != 0 || lag != 0 { // of a narrow diff
+	} else if weight != 0 || lag != 0 { // only a narrow diff has weights in its rows
 		cells = []labeled{{0, -weight / 2, -lag / 2}, {1, weight / 2, lag / 2}}
 	}
 	var dense []float32

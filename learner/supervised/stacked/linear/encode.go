@@ -33,7 +33,7 @@ func (t *table) append(b []byte) []byte {
 	return b
 }
 
-// readTable reads what append wrote for n features and some labels.
+// readTable reads what append wrote for n features and the given number of labels.
 func readTable(d *mpack.Decoder, n, labels int) (t table) {
 	parts := d.Array()
 	numbers := flat.Within[float32](d, largest)
@@ -59,7 +59,7 @@ func readTable(d *mpack.Decoder, n, labels int) (t table) {
 	return t
 }
 
-// valid reports whether a feature has only cells for some labels.
+// valid reports whether all cells of a feature are for label numbers below labels.
 func (t *table) valid(id uint32, labels int) bool {
 	cells := t.of(id)
 	if t.spans[id].dense {
@@ -92,7 +92,7 @@ func appendTables(b []byte, tables []table) []byte {
 	return b
 }
 
-// readTables reads what appendTables wrote for n models, some features and some labels.
+// readTables reads what appendTables wrote for n models and the given numbers of features and labels.
 func readTables(d *mpack.Decoder, n, features, labels int) []table {
 	d.ArrayOf(n)
 	tables := make([]table, n)
@@ -103,8 +103,8 @@ func readTables(d *mpack.Decoder, n, features, labels int) []table {
 	return tables
 }
 
-// Unpack reads what Pack wrote for n models and some labels. With common, it leaves out the changes
-// since the last MIX.
+// Unpack reads what Pack wrote for n models and the given number of labels. With common, it leaves
+// out the changes since the last MIX.
 func Unpack(d *mpack.Decoder, n, labels int, shared, common bool) *Models {
 	d.ArrayOf(5)
 	m := &Models{weights: weights{index: readIndex(d)}, labels: labels}

@@ -16,7 +16,7 @@ type Rank uint16
 
 const rankShift = 17
 
-// rank returns that of a feature, and whether it can be evicted. The hash orders features of similar use.
+// rank returns the rank of a feature, and whether it can be evicted. The hash orders features of similar use.
 func (m *Models) rank(id uint32) (r Rank, ok bool) {
 	use := m.Count(id)
 	ok = use > 0
@@ -34,15 +34,15 @@ func (m *Models) Bytes() int {
 
 // fixedBytes returns the memory of a feature without its name and its cells.
 func (m *Models) fixedBytes() int {
-	const indexBytes, rowBytes, spanBytes = 48, 16, 24 // the first is two slots, hash, end, place and faded count
+	const indexBytes, rowBytes, spanBytes = 48, 16, 24 // indexBytes covers two slots, the hash, the end, the place and the faded count
 	if m.wide() {
 		return indexBytes + rowBytes + spanBytes
 	}
 	return indexBytes + rowBytes*len(m.tables)
 }
 
-// Cutoff returns the lowest rank that lets Evict free some bytes. A feature that only this server knows stands
-// for one on each of some servers.
+// Cutoff returns the lowest rank that lets Evict free the given bytes. A feature that only this
+// server knows counts once for each of the given number of servers.
 func (m *Models) Cutoff(bytes, nodes int) (cutoff Rank) {
 	sizes, fixed := make([]int, 1<<(31-rankShift)), m.fixedBytes()
 	for id := uint32(1); int(id) <= m.index.Len(); id++ {
@@ -66,13 +66,13 @@ func (m *Models) Cutoff(bytes, nodes int) (cutoff Rank) {
 	return cutoff
 }
 
-// unused reports whether a feature has nothing, such as one that only a lost diff had.
+// unused reports whether a feature has no data, as when only a lost diff had it.
 func (m *Models) unused(id uint32) bool {
 	return !slices.ContainsFunc(m.tables, func(t table) bool { return t.rows[id] != row{} })
 }
 
-// Evict removes the features below a rank and yields their names. It also removes unused ones. The others get
-// new numbers, and their use fades. The models must have no changes that a MIX lacks.
+// Evict removes the features below a rank and yields their names. It also removes unused features. The
+// remaining features get new numbers, and their use fades. The models must have no changes that a MIX lacks.
 func (m *Models) Evict(cutoff Rank, yield func(name []byte)) {
 	kept, faded := make([]uint32, 0, m.index.Len()), make([]float32, 1, m.index.Len()+1)
 	for id := uint32(1); int(id) <= m.index.Len(); id++ {

@@ -2,27 +2,27 @@ package linear
 
 import "slices"
 
-// Fold merges diffs. It averages most features, and a server counts for one by its sum of squared gradients, which is how
-// much it has learned about it. Where that would lose lessons, it adds steps instead: see progress and cellFactor.
+// Fold merges diffs. It averages most features, weighting each server by its sum of squared gradients, which measures how much it
+// has learned about the feature. Where that would lose progress, it adds steps instead: see progress and cellFactor.
 type Fold struct {
 	sum      weights
 	features []folded
-	labels   int        // of the sum
+	labels   int        // the number of labels in the sum
 	sizes    *stepSizes // nil unless the first diff with features is wide
 
-	// The diffs with a single label are added last. A narrow sum keeps only the difference of two labels, so a third
-	// one would be alone in having weights for what all rows have in common.
+	// The diffs with a single label are added last. A narrow sum keeps only the difference of two
+	// labels, so only a third label would have weights for what all rows have in common.
 	singles   []single
 	allLabels int
 }
 
 // folded is what a fold knows about a feature besides its sum, for each table.
 type folded struct {
-	shares [2]float32 // of all servers
+	shares [2]float32 // the sum of all servers' shares
 	starts [2]float32 // from the first diff that has the feature
 }
 
-// single is a diff with one label, and the fold's number for that.
+// single is a diff with one label, and the fold's number for that label.
 type single struct {
 	diff  Diff
 	label int
@@ -31,7 +31,7 @@ type single struct {
 // NewFold returns an empty fold for n models.
 func NewFold(n int) *Fold { return &Fold{sum: newWeights(n, false)} }
 
-// Add adds a diff. numbers has the fold's label for each of the diff, as for Put, and labels is how many the fold has.
+// Add adds a diff. numbers maps the diff's labels to the fold's, as for Put, and labels is how many the fold has.
 func (f *Fold) Add(d *Diff, numbers []int, labels int) {
 	f.allLabels = labels
 	if len(numbers) != 1 || d.wide {
@@ -52,7 +52,7 @@ func (f *Fold) add(d *Diff, numbers []int, labels int) {
 	}
 	f.labels = labels
 
-	const further = 2 // diffs, because growing would touch twice the memory
+	const further = 2 // reserve room for this many further diffs, because growing would touch twice the memory
 	index := -1
 	f.sum.each(d, further, func(id uint32, x *change) {
 		index++
@@ -100,7 +100,7 @@ func (f *Fold) Result() *Diff {
 	return d
 }
 
-// factors returns those that turn the weighted sums of a feature into its result.
+// factors returns the factors that turn the weighted sums of a feature into its result.
 func (f *folded) factors() (factors [2]float32) {
 	for k, total := range f.shares {
 		factors[k] = progress(f.starts[k], total) / total

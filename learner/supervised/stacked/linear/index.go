@@ -12,8 +12,8 @@ import (
 // name is only for explanations. The number 0 stands for unknown features. The zero value is empty.
 type Index struct {
 	slots  []slot
-	hashes []uint64 // by number - 1, like ends
-	ends   []uint64 // of the names
+	hashes []uint64 // indexed by number - 1, as is ends
+	ends   []uint64 // where each name ends
 	names  []byte
 
 	numbering uint64 // see Numbering
@@ -32,7 +32,7 @@ func (x *Index) Find(hash uint64) uint32 {
 	return x.slot(hash).id
 }
 
-// Prefetch starts to load the memory that Find needs for some hashes.
+// Prefetch starts to load the memory that Find needs for the hashes.
 func (x *Index) Prefetch(hashes []uint64) { prefetchSlots(x.slots, hashes, rows.Spread) }
 
 // prefetchAt is like Prefetch in a loop over many hashes, which has reached the index i.
@@ -70,14 +70,14 @@ func (x *Index) enter(hash uint64) uint32 {
 	return id
 }
 
-// expect makes room for n more features. further is as for spacious.
+// expect makes room for n more features. further has the same meaning as in spacious.
 func (x *Index) expect(n, further int) {
 	if x.hashes, x.ends = spacious(x.hashes, n, further), spacious(x.ends, n, further); 2*(len(x.hashes)+n) > len(x.slots) {
 		x.rehash(n * (1 + further))
 	}
 }
 
-// spacious is like roomy. If the list must grow, it also gets room for some further times n elements.
+// spacious is like roomy. If the list must grow, it also gets room for further × n elements.
 func spacious[T any](list []T, n, further int) []T {
 	if cap(list)-len(list) >= n {
 		return list
@@ -115,7 +115,7 @@ func (x *Index) rehash(more int) (different bool) {
 	return different
 }
 
-// Name returns that of a known feature.
+// Name returns the name of a known feature.
 func (x *Index) Name(id uint32) []byte {
 	if id == 1 {
 		return x.names[:x.ends[0]]
@@ -123,7 +123,7 @@ func (x *Index) Name(id uint32) []byte {
 	return x.names[x.ends[id-2]:x.ends[id-1]]
 }
 
-// retain removes all features but some, whose numbers are ascending, and numbers these from 1.
+// retain keeps only the features in ids, which must be ascending, and renumbers them from 1.
 func (x *Index) retain(ids []uint32) {
 	old := *x
 	x.hashes, x.names = x.hashes[:0], x.names[:0]

@@ -8,7 +8,7 @@ import "math"
 
 const lanes = 8
 
-// sumGo returns the sum of the rows of some features, times their values.
+// sumGo returns the sum of the rows of the features in ids, times their values.
 func sumGo(rows []row, ids []uint32, xs []float32) (sum row) {
 	var sums [4]row
 	for i, id := range ids {
@@ -26,7 +26,7 @@ func sumGo(rows []row, ids []uint32, xs []float32) (sum row) {
 // gradients, to which the prior fixed + relative·x² is added.
 type pace struct{ square, fixed, relative float32 }
 
-// ratesGo sets the gains and the learning rates of some features, and returns how much a step of 1 changes a score.
+// ratesGo sets the gains and the learning rates of the features in ids, and returns how much a step of 1 changes a score.
 func ratesGo(rows []row, ids []uint32, xs, gains, rates []float32, p pace) float32 {
 	var s [lanes]float32
 	for i, id := range ids {
@@ -39,7 +39,7 @@ func ratesGo(rows []row, ids []uint32, xs, gains, rates []float32, p pace) float
 	return ((s[0] + s[4]) + (s[2] + s[6])) + ((s[1] + s[5]) + (s[3] + s[7]))
 }
 
-// moveGo adds the gains to the rows of some features, and a step times their rates.
+// moveGo adds the gains to the rows of the features in ids, and a step times their rates.
 func moveGo(rows []row, ids []uint32, gains, rates []float32, step, lag float32) {
 	for i, id := range ids {
 		r := &rows[id]
@@ -74,8 +74,8 @@ func scatterGo(steps, cells []float32, runs []run) {
 	}
 }
 
-// productsGo sets the products of each of n factors with those before it, times a scale. It may change as
-// many further numbers as Factors has.
+// productsGo sets the products of each of n factors with those before it, times a scale. It may
+// overwrite up to len(Factors) numbers after them.
 func productsGo(products []float32, factors *Factors, n int, scale float32) {
 	for i, a := range factors[:n] {
 		for j, b := range factors[:i] {

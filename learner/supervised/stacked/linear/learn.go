@@ -8,17 +8,18 @@ import (
 const (
 	// prior is added to the sums of squared gradients, so that the first steps are not too long.
 	prior = 2
-	// likely is the probability from which on a wrong label gets cells.
+	// likely is the probability at which a wrong label starts to get cells.
 	likely = 0.05
-	// valueRate is the learning rate of a regression. That of a classifier is 1.
+	// valueRate is the learning rate of a regression. A classifier's rate is 1.
 	valueRate = 0.5
-	// Counts from exactCount on take only a sample of the examples, because a float32 cannot count ones beyond 2²⁴.
+	// Above exactCount, counts are updated for only a sample of the examples, because a float32 cannot count in steps of 1 beyond
+	// 2²⁴.
 	exactCount = 1 << 20
 )
 
 // begin counts the features of a vector, and records that they are about to change.
 func (m *Models) begin(model int, v *Vector, clock float64) {
-	if model > 0 { // the first one has had the same features
+	if model > 0 { // the first model has already counted the same features
 		return
 	}
 	if m.changes != nil {
@@ -60,8 +61,8 @@ func (v *Vector) pace(t *table, square float64, prior float32) float64 {
 	return float64(total)
 }
 
-// LearnValue makes a step on the squared loss of a model whose current score is off below the target.
-// The models of a regression must learn in their order.
+// LearnValue makes a step on the squared loss of a model whose current score is lower than the
+// target by off. The models of a regression must learn in their order.
 func (m *Models) LearnValue(model int, v *Vector, off, weight, clock float64) {
 	m.begin(model, v, clock)
 	t := &m.tables[model]
@@ -71,8 +72,8 @@ func (m *Models) LearnValue(model int, v *Vector, off, weight, clock float64) {
 	}
 }
 
-// LearnLabel makes a step on the log loss. p has the probabilities of the labels by the current weights, of
-// which that at the index right is the right one. A single label competes with the next one to come.
+// LearnLabel makes a step on the log loss. p has the probabilities of the labels by the current weights, and
+// right is the index of the correct label. A single label competes with a future second label.
 func (m *Models) LearnLabel(v *Vector, labels []int, p []float64, right int, weight, clock float64) {
 	m.begin(0, v, clock)
 	if v.Backdated {

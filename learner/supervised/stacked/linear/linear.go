@@ -11,7 +11,7 @@ type Models struct {
 	weights
 	labels  int       // the highest number that a label has had, plus 1
 	changes *changes  // nil unless the models take part in MIX
-	faded   []float32 // by feature, as far as the last eviction has had them: the part of the count that is too old to matter
+	faded   []float32 // by feature, for the features at the last eviction: the part of the count that is too old to matter
 }
 
 // weights are tables with their index. They are models, or differences between models.
@@ -56,7 +56,7 @@ func (m *Models) Add(hash uint64, key, infix string, value []byte) uint32 {
 	return m.reserve(m.index.Add(hash, key, infix, value))
 }
 
-// PrefetchWeights starts to load the rows of some features.
+// PrefetchWeights starts to load the rows of the features in ids.
 func (m *Models) PrefetchWeights(ids []uint32) {
 	for i := range m.tables {
 		prefetchRows(m.tables[i].rows, ids)
@@ -119,14 +119,14 @@ func (m *Models) DeleteLabel(label int) {
 
 // Vector is the features of a row, with reusable memory. The zero value is empty.
 type Vector struct {
-	// IDs and Values have the features that are no words, and from Words on the words. Both parts are padded.
-	// The features before Counted are permanent: they are never evicted.
+	// IDs and Values have the features other than words first, and the words from the index Words
+	// on. Both parts are padded. The features before Counted are permanent: they are never evicted.
 	IDs            []uint32
 	Values         []float32
 	Counted, Words int
 	Rehearsed      bool // whether the row was learned before, so that its features are not counted again
 
-	// Damping is the share by which the features that are no words learn more slowly.
+	// Damping is the share by which the features other than words learn more slowly.
 	Damping float32
 	// Backdated makes a classifier's step count as if it had preceded all others, so that the averaged weights get all of it.
 	Backdated bool
@@ -156,7 +156,7 @@ func (v *Vector) Extend(n int) (ids []uint32, values []float32) {
 // MaxFactors is the number of values that can have products.
 const MaxFactors = 20
 
-// Factors are such values, with padding.
+// Factors are the values that have products, with padding.
 type Factors [3 * lanes]float32
 
 // AppendProducts adds the products of each of n factors with those before it, times a scale.
@@ -187,7 +187,7 @@ func (m *Models) Value(model int, v *Vector, clock float64) (current, averaged f
 	return float64(sum[weightAt]), float64(sum[weightAt]) - float64(sum[lagAt])/clock
 }
 
-// Scores is like Value for some labels of a classifier.
+// Scores is like Value for the given labels of a classifier.
 func (m *Models) Scores(v *Vector, clock float64, labels []int, current, averaged []float64) {
 	t := &m.tables[0]
 	if !t.wide {
@@ -221,8 +221,8 @@ func (m *Models) Scores(v *Vector, clock float64, labels []int, current, average
 	}
 }
 
-// Weights yields the current and the averaged weight of a feature for each label that has one. Those of a
-// regression are halves: twice that of label 1.
+// Weights yields the current and the averaged weight of a feature for each label that has one. A
+// regression's weight is twice the weight yielded for label 1.
 func (m *Models) Weights(model int, id uint32, clock float64, yield func(label int, current, averaged float64)) {
 	m.tables[model].each(id, func(label int, weight, lag float32) {
 		if weight != 0 || lag != 0 {

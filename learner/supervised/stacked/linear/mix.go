@@ -7,12 +7,12 @@ import "slices"
 type changes struct {
 	places []uint32 // by feature; 0 if it has not changed
 	ids    []uint32
-	later  []bool  // like ids: whether a feature has changed since the last diff
+	later  []bool  // parallel to ids: whether a feature has changed since the last diff
 	base   []table // by place: what all servers have in common
 	sent   []table // by place: what the last diff had of the features that have changed since
-	diffed int     // the places in the last diff
+	diffed int     // the number of places in the last diff
 
-	// categories marks, by feature, those that this process has learned as categories.
+	// categories marks, by feature, the features that this process has learned as categories.
 	categories []bool
 }
 
@@ -20,16 +20,16 @@ func newChanges(tables int, wide bool) *changes {
 	return &changes{base: newWeights(tables, wide).tables, sent: newWeights(tables, wide).tables}
 }
 
-// markProvisional records that a single label has got its second one since the last MIX; see agreeOnRival.
+// markProvisional records that a model with a single label has gained its second label since the last MIX; see agreeOnRival.
 //
-// The mark is the count of place 0, which no feature has. So it is in checkpoints and copies, and the next MIX
-// removes it, also on a server of a release that does not know it.
+// The mark is the count of place 0, which no feature has. So it is in checkpoints and copies, and the next MIX removes it, also
+// on a server of a release that does not know it.
 func (c *changes) markProvisional() { c.base[0].rows[0][countAt] = 1 }
 
 // provisional reports whether markProvisional was called since the last MIX.
 func (c *changes) provisional() bool { return c.base[0].rows[0][countAt] != 0 }
 
-// touch records that some features are about to change.
+// touch records that the features in ids are about to change.
 func (c *changes) touch(w *weights, ids []uint32) {
 	if missing := w.index.Len() + 1 - len(c.places); missing > 0 {
 		c.places = append(roomy(c.places, missing), make([]uint32, missing)...)
@@ -90,9 +90,9 @@ func (m *Models) Diff() *Diff {
 
 var whole = [2]float32{1, 1}
 
-// Put adds the result of a MIX to what all servers have in common. numbers has the own label for each of the
-// result, or -1, and is nil for a regression. included reports whether the result has the last diff. Put calls
-// common while the models have nothing else, which may call Evict.
+// Put adds the result of a MIX to what all servers have in common. numbers maps the result's labels
+// to local labels or -1, and is nil for a regression. included reports whether the result has the
+// last diff. Put calls common while the models have only the common weights; common may call Evict.
 func (m *Models) Put(result *Diff, numbers []int, included bool, common func()) {
 	if result.wide {
 		m.widen()
@@ -110,8 +110,8 @@ func (m *Models) Put(result *Diff, numbers []int, included bool, common func()) 
 	})
 }
 
-// agreeOnRival corrects the common weights of a model that was loaded with a single label. They are its odds against the
-// next label, but each server may have met another one first. The first further label of a result counts on all servers.
+// agreeOnRival corrects the common weights of a model that was loaded with a single label. They are its odds against the next
+// label, but each server may have seen a different label next. The first further label of a result counts on all servers.
 func (m *Models) agreeOnRival(numbers []int) {
 	i := slices.IndexFunc(numbers, func(own int) bool { return own > 0 })
 	if i >= 0 && numbers[i] != 1 {
@@ -126,7 +126,7 @@ func (w *weights) merge(id uint32, x *change, factors [2]float32, numbers []int,
 	}
 }
 
-// revert takes back all changes, and returns those that a result lacks. included is as for Put.
+// revert undoes all changes, and returns those that a MIX result lacks. included has the same meaning as in Put.
 func (m *Models) revert(included bool) (rest *Diff) {
 	var x change
 	c, rest := m.changes, m.newDiff(0)
@@ -139,7 +139,7 @@ func (m *Models) revert(included bool) (rest *Diff) {
 			x.name = m.index.Name(id)
 			x.set(m.tables, id, whole)
 			x.subtract(before, place)
-			// A feature that was only rehearsed would return from an eviction without a count, and so for good.
+			// A feature that was only rehearsed would come back after an eviction without a count, and so become permanent.
 			if count := m.Count(id); x.rows[0][countAt] > 0 || count == 0 || count >= exactCount {
 				rest.push(m.index.hashes[id-1], &x)
 			}

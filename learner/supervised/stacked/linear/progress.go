@@ -32,11 +32,11 @@ func progress(start, gained float32) float32 {
 	return float32(-math.Expm1(-progressRate * float64(gained) / (math.Sqrt(from) + math.Sqrt(to))))
 }
 
-// Starts has a flat.Pair for each of the first features of a diff. That of a rare category has, for each table, the prior
-// plus the squared gradients as of the last MIX. All others are 0.
+// Starts has a flat.Pair for each of the first features of a diff. The pair of a rare category has,
+// for each table, the prior plus the squared gradients as of the last MIX. All others are 0.
 type Starts []uint32
 
-// Starts returns those of the last diff, after some rows of all servers. Wide models have none; see cellFactor.
+// Starts returns the starts for the last diff, given the number of rows of all servers. Wide models have none; see cellFactor.
 func (m *Models) Starts(rows float64) (starts Starts) {
 	c := m.changes
 	if c == nil || m.wide() {
@@ -85,7 +85,7 @@ func ReadStarts(d *mpack.Decoder) Starts {
 // SetStarts gives a diff that was read its starts, before a fold adds it.
 func (d *Diff) SetStarts(s Starts) { d.starts = s }
 
-// markCategories records that some features are neither words nor numbers. touch must have had them.
+// markCategories records that the features in ids are neither words nor numbers. They must have been passed to touch.
 func (c *changes) markCategories(ids []uint32) {
 	if missing := len(c.places) - len(c.categories); missing > 0 {
 		c.categories = append(roomy(c.categories, missing), make([]bool, missing)...)

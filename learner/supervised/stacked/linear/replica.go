@@ -13,8 +13,8 @@ const mostReplicated = 1 << 20
 // The zero value is empty.
 type Replica struct{ index Index }
 
-// Update takes a replica's position to the index, and brings back the features that follow it. The zero value
-// asks for all features.
+// Update carries a replica's position to the index, and the features after that position back to
+// the replica. The zero value asks for all features.
 type Update struct {
 	numbering uint64
 	start     int      // how many features of that numbering precede the hashes
@@ -41,15 +41,16 @@ func (m *Models) Fill(u *Update) {
 // Index returns the replica's features. They must not be changed, and have no names.
 func (r *Replica) Index() *Index { return &r.index }
 
-// Apply adds the features of an update, and then makes that ask for the next ones. Several updates may be on their
-// way at once, and may arrive in any order.
+// Apply adds the features of an update, and then turns the update into a request for the next
+// features. Several updates may be on their way at once, and may arrive in any order.
 func (r *Replica) Apply(u *Update) {
 	x := &r.index
 	if u.numbering > x.numbering {
 		*x = Index{numbering: u.numbering}
 	}
 
-	// The replica has had the start of the update in that numbering, and other updates may have brought some more since.
+	// The replica already had the features up to the update's start in that numbering, and other updates may have added more
+	// since.
 	if u.numbering == x.numbering {
 		known := min(x.Len()-u.start, len(u.hashes))
 		for _, hash := range u.hashes[known:] {

@@ -8,7 +8,7 @@ const (
 	squaresAt = iota // the sum of squared gradients
 	weightAt
 	lagAt   // the average of all past weights is the weight less lag/clock
-	countAt // the examples that had the feature; 0 if it is permanent
+	countAt // the number of examples that had the feature; 0 if it is permanent
 )
 
 // table has the weights of features by their numbers.
@@ -21,15 +21,15 @@ type table struct {
 	wide    bool
 	spans   []span // by feature
 	cells   []float32
-	used    int // numbers in cells, without the spare capacity of spans
-	garbage int // numbers in cells that belong to no span
+	used    int // how many numbers the cells use, without the spare capacity of spans
+	garbage int // how many numbers in cells belong to no span
 }
 
 // span is the cells of a feature. Dense ones are a weight and a lag for each of the first labels, a
 // multiple of denseStep. Sparse ones are a label, a weight and a lag: most words occur with few labels.
 type span struct {
 	at     uint64
-	n, cap uint32 // in numbers
+	n, cap uint32 // the length and the capacity, counted in numbers
 	dense  bool
 }
 
@@ -41,7 +41,7 @@ func (t *table) reset() {
 	t.grow(1)
 }
 
-// expect makes room for n more features with some numbers in their cells. further is as for spacious.
+// expect makes room for n more features whose cells have the given count of numbers. further has the same meaning as in spacious.
 func (t *table) expect(n, numbers, further int) {
 	t.rows = spacious(t.rows, n, further)
 	if t.wide {
@@ -96,7 +96,7 @@ func (t *table) each(id uint32, yield func(label int, weight, lag float32)) {
 	}
 }
 
-// add adds to the weight and the lag of a feature for one of some labels.
+// add adds to the weight and the lag of a feature for a label, given the number of labels.
 func (t *table) add(id uint32, label, labels int, weight, lag float32) {
 	switch {
 	case weight == 0 && lag == 0:
@@ -109,11 +109,11 @@ func (t *table) add(id uint32, label, labels int, weight, lag float32) {
 	}
 }
 
-// fitsDense reports whether a feature with cells for some of all labels gets dense ones. At least about a
-// quarter of these are then in use, which bounds their memory.
+// fitsDense reports whether a feature with cells for used of the labels gets dense cells. At least
+// about a quarter of the dense cells are then in use, which bounds their memory.
 func fitsDense(used, labels int) bool { return labels <= 4*(used+2) }
 
-// cell returns the weight and the lag of a feature for one of some labels, and adds them if necessary.
+// cell returns the weight and the lag of a feature for a label, and adds them if necessary. labels is the number of labels.
 func (t *table) cell(id uint32, label, labels int) *[2]float32 {
 	s, cells := t.spans[id], t.of(id)
 	used := len(cells) / 3
@@ -160,7 +160,7 @@ func (t *table) convert(id uint32, dense bool, labels int) {
 	}
 }
 
-// empty removes the cells of a feature, whose next ones are dense or sparse.
+// empty removes the cells of a feature, and sets whether its future cells are dense.
 func (t *table) empty(id uint32, dense bool) {
 	t.resize(id, 0)
 	t.spans[id].dense = dense
@@ -211,7 +211,7 @@ func (t *table) erase(label int) {
 	}
 }
 
-// relabel gives the weights of one of some labels in a wide table to another.
+// relabel moves the weights of the label from to the label to in a wide table. labels is the number of labels.
 func (t *table) relabel(from, to, labels int) {
 	for id := range t.spans {
 		var moved [2]float32
@@ -242,7 +242,7 @@ func (t *table) retain(ids []uint32) {
 	}
 }
 
-// set makes a feature the same as one of another table, which is as wide.
+// set makes a feature a copy of the feature from in another table, which must be as wide.
 func (t *table) set(id uint32, other *table, from uint32) {
 	t.grow(int(id) + 1)
 	t.rows[id] = other.rows[from]

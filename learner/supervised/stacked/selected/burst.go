@@ -5,7 +5,7 @@ package selected
 
 import "math"
 
-// The rows over which shares are averaged.
+// The numbers of rows over which shares are averaged.
 const (
 	recentSpan  = 16
 	lastingSpan = 512
@@ -13,8 +13,8 @@ const (
 )
 
 const (
-	// threshold is the evidence from which on rows are a burst. Evidence is limited, so that the end of a
-	// burst is noticed soon.
+	// threshold is the evidence at which rows count as a burst. Evidence is limited, so that the
+	// end of a burst is noticed soon.
 	threshold    = 8
 	mostEvidence = 3 * threshold
 
@@ -23,8 +23,8 @@ const (
 	newRows         = 100
 	mostNewEvidence = threshold - 1
 
-	// lastingSwitches is how often the class must change within a burst until its shares are taken for a
-	// lasting change. A run of one class never is.
+	// lastingSwitches is how often the class must change within a burst until its shares are taken
+	// for a lasting change. A run of one class never counts as lasting.
 	lastingSwitches = 512
 
 	// tiny keeps fading numbers from becoming subnormal, which is slow.
@@ -34,20 +34,20 @@ const (
 // Detector watches the rows of one server. The zero value has seen none.
 type Detector struct {
 	classes  []shares
-	rows     float64 // in the usual shares
+	rows     float64 // the number of rows in the usual shares
 	previous int     // the class of the last row
-	run      float64 // of rows with that class
-	evidence float64 // for a burst, as a log likelihood ratio
-	length   float64 // of the current burst
-	switches float64 // of the class within it
+	run      float64 // the number of consecutive rows with that class
+	evidence float64 // the evidence for a burst, as a log likelihood ratio
+	length   float64 // the length of the current burst
+	switches float64 // how often the class has changed within the burst
 	habit    habit
 	series   series
 }
 
-// shares are those of a class over the three spans.
+// shares are a class's shares of the rows over the three spans.
 type shares struct{ recent, lasting, usual float64 }
 
-// Row is what a detector needs to know of one.
+// Row is what a detector needs to know about a row.
 type Row struct {
 	Class int
 	// Prompt reports whether a client can have asked about the row after the previous one was learned.
@@ -69,8 +69,8 @@ type Order uint8
 
 // The orders.
 const (
-	Mixed  Order = iota // as far as is usual for the stream
-	Burst               // its class, or another one, is improbably frequent
+	Mixed  Order = iota // the classes are as mixed as is usual for the stream
+	Burst               // the row's class, or another class, is improbably frequent
 	Series              // prompt rows follow each other in small steps, so the next query will be like them
 )
 
@@ -98,7 +98,7 @@ func (d *Detector) Add(r Row) Order {
 	}
 	evidence := d.weigh(r)
 
-	// Labels that are taught one after another look like a series. But in a real one, they return.
+	// Labels that are taught one after another look like a series. But in a real series, labels recur.
 	firstRun := d.run > 0 && r.Class == d.previous && r.Count == d.run+1
 	order := Mixed
 	if r.Prompt && d.series.add(r.Position) && !firstRun {
@@ -169,8 +169,8 @@ func (d *Detector) MayBeNew(class int) bool {
 // Run returns how many of the latest rows have the same class.
 func (d *Detector) Run() float64 { return d.run }
 
-// Balance returns the weight, at most 1, with which the recent rows of a class that was added would have its usual
-// share. In a run of one class, the weight falls towards 0.
+// Balance returns the weight, at most 1, that would give a class its usual share of the recent
+// rows. The class must have been added. In a run of one class, the weight falls towards 0.
 func (d *Detector) Balance(class int) float64 {
 	c := &d.classes[class]
 	oddsRatio := c.usual * (1 - c.recent) / (c.recent*(1-c.usual) + 1e-9)

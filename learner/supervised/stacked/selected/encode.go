@@ -5,7 +5,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// numbers returns those of a detector that do not belong to a class.
+// numbers returns the detector's fields that do not belong to a class.
 func (d *Detector) numbers() []*float64 {
 	h, s := &d.habit, &d.series
 	return []*float64{

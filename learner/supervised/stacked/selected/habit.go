@@ -2,12 +2,12 @@ package selected
 
 import "math"
 
-// habit is what is normal for a stream. In many streams, the latest classes predict the next
-// one, and clients gain from a model that follows them. Such runs are no bursts.
+// habit is what is normal for a stream. In many streams, the latest classes predict the next one,
+// and clients gain from a model that follows them. Such runs are not bursts.
 type habit struct {
 	rows    float64
 	credits forecasts // how many rows each forecast has explained
-	gain    float64   // the log likelihood for each row by which their mixture beats the usual shares
+	gain    float64   // the log likelihood per row by which the mixture of the forecasts beats the usual shares
 
 	// allowance is how many more rows may teach the habit. Only a change of the class adds to it, so that
 	// long runs, as of nightly labels, never become normal.
@@ -33,7 +33,7 @@ func newForecasts(usual, recent float64, repeated bool) forecasts {
 // presumedRows limits the rows that are presumed to be independent, so that those of the stream soon outweigh them.
 const presumedRows = 512
 
-// presume counts some rows of an unknown order as independent.
+// presume counts that many rows of an unknown order as independent.
 func (h *habit) presume(rows float64) {
 	if h.rows < presumedRows {
 		rows = min(rows, presumedRows-h.rows)
@@ -65,7 +65,7 @@ func (h *habit) weigh(f forecasts, evidence float64) float64 {
 		h.allowance = min(h.allowance+switchAllowance, mostAllowance)
 	}
 	if evidence <= threshold && h.allowance > 0 {
-		weight := 1 / (1 + evidence*evidence/20) // the beginning of a burst must not excuse its rest
+		weight := 1 / (1 + evidence*evidence/20) // the beginning of a burst must not make the rest of it look normal
 		fading := weight / min(h.rows/4+2, longestSpan)
 		h.rows++
 		h.gain += fading * (math.Log(expected/f[byUsual]) - h.gain)

@@ -8,8 +8,8 @@ import (
 // series detects a time series of measurements: most of its rows are nearer to the previous row than to an
 // earlier one. Rows that are only sorted by their class are not.
 type series struct {
-	positions  [4]float64 // of the latest rows, the newest first
-	rows       float64    // in the smoothness
+	positions  [4]float64 // the positions of the latest rows, the newest first
+	rows       float64    // the number of rows that smoothness covers
 	smoothness float64    // from -1 to 1; about 0 if rows are independent
 }
 

@@ -28,7 +28,7 @@ func (t *Tracker) Diff() Diff {
 	return d
 }
 
-// Add merges the diff of another server. Those of an earlier generation do not count. targets is as in Tracker.
+// Add merges the diff of another server. Diffs of an earlier generation are ignored. targets is Tracker.Targets.
 func (d *Diff) Add(other Diff, targets bool) {
 	switch {
 	case !other.known || other.generation < d.generation:
@@ -146,7 +146,7 @@ func ReadDiff(d *mpack.Decoder) Diff {
 	return diff
 }
 
-// numbers returns those of a tracker that are encoded as they are.
+// numbers returns the tracker's fields that are encoded as they are.
 func (t *Tracker) numbers() []*float64 {
 	return append(t.Shape.numbers(), &t.Least, &t.Most, &t.watch.loss, &t.watch.usualDistance, &t.watch.usualLoss)
 }
@@ -156,7 +156,7 @@ func (s *Shape) numbers() []*float64 {
 	return []*float64{&s.Raw.Mean, &s.Raw.Deviation, &s.Log.Mean, &s.Log.Deviation, &s.Low, &s.High, &s.bend}
 }
 
-// appendNumbers appends an array with some fields, which begin with those of the shape, and three numbers for each cut.
+// appendNumbers appends an array with the fields, which begin with those of the shape, and three numbers for each cut.
 func (s *Shape) appendNumbers(b []byte, fields []*float64) []byte {
 	var numbers []float64
 	for _, x := range fields {

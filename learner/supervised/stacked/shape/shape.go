@@ -12,23 +12,23 @@ const cuts = 32
 
 // Shape is derived from a sample of numbers. The zero value describes none.
 type Shape struct {
-	// Raw standardizes numbers, and Log their results of Squash. Outliers have no influence on either.
+	// Raw standardizes numbers, and Log standardizes the results of Squash. Outliers have no influence on either.
 	Raw, Log Scale
 	// Low and High are the fences, beyond which numbers are outliers.
 	Low, High float64
 
 	bend float64 // where the logarithm takes over
-	used int     // cuts
-	// keys have the order of the cuts, and then the highest value. The search takes half the time with them.
+	used int     // the number of cuts in use
+	// keys are integers in the order of the cuts, followed by the highest value. They halve the time of the search.
 	keys [cuts]int64
 	cuts [cuts]cut
 }
 
-// cut is one of the different quantiles.
+// cut is one of the distinct quantiles.
 type cut struct {
 	at, rank float64
-	slope    float64 // of the rank, up to the next cut
-	below    float64 // the share of the sample
+	slope    float64 // the slope of the rank, up to the next cut
+	below    float64 // the share of the sample below the cut
 }
 
 // keyOf returns an integer that has the order of the numbers, and leaves room for differences.
@@ -199,11 +199,11 @@ func (s *Shape) interpolate() {
 // noFence is beyond all numbers.
 const noFence = 1e200
 
-// fence sets the fences at four times the distance of the outer deciles from these, after Squash. They
-// are wider if that would exclude more than about a hundredth of the values on a side, or a
-// thousandth of the targets.
+// fence sets the fences beyond the outer deciles by four times the distance between them, after
+// Squash. They are wider if that would exclude more than about a hundredth of the values on a side,
+// or a thousandth of the targets.
 func (s *Shape) fence(d *distribution, targets bool) {
-	const few = 12 // values, which say little about the range of others
+	const few = 12 // this few values say little about the range of others
 	s.Low, s.High = -noFence, noFence
 	n := len(d.distinct)
 	low, high := d.distinct[n/10], d.distinct[n-1-n/10]
@@ -224,7 +224,7 @@ func (s *Shape) fence(d *distribution, targets bool) {
 	s.Low, s.High = min(s.Unsquash(min(a-4*(b-a), least-(b-least)/2)), low), max(s.Unsquash(max(b+4*(b-a), most+(most-a)/2)), high)
 }
 
-// scaleOf returns that of a function of some sorted numbers.
+// scaleOf returns the scale of f applied to the sorted numbers.
 func scaleOf(sorted []float64, f func(float64) float64) Scale {
 	var mean, squares, y float64
 	for i, x := range sorted {
@@ -238,8 +238,8 @@ func scaleOf(sorted []float64, f func(float64) float64) Scale {
 	return newScale(mean, math.Sqrt(squares/float64(len(sorted))))
 }
 
-// LargestError limits the errors of standardized targets. A lower limit would make models underestimate
-// rare large ones, such as insurance claims.
+// LargestError limits the errors of standardized targets. A lower limit would make models
+// underestimate rare large targets, such as insurance claims.
 const LargestError = 20
 
 // Standardize returns a target within the fences in the scales Raw and Log.

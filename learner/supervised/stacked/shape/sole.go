@@ -14,7 +14,7 @@ type Built struct {
 	sample int
 }
 
-// Unshared returns the shape if the other servers have another one.
+// Unshared returns the shape if the other servers have a different one, and otherwise the zero value.
 func (t *Tracker) Unshared() Built {
 	if !t.rebuilt {
 		return Built{}

@@ -18,8 +18,8 @@ func sampleSize(targets bool) int {
 	return inputSample
 }
 
-// Tracker keeps the shape of a column up to date. Its sample has the values with the lowest priorities,
-// so the union of the servers' samples, in any order, gives all of them the same one.
+// Tracker keeps the shape of a column up to date. Its sample has the values with the lowest priorities, so
+// the union of the servers' samples, in any order, gives all servers the same sample.
 type Tracker struct {
 	Shape
 	// Targets reports whether the numbers are those to predict.
@@ -28,9 +28,9 @@ type Tracker struct {
 	Least, Most float64
 
 	sample     []entry // by priority
-	threshold  float32 // the priority from which on the sample has no room
-	built      int     // the size of the sample for the shape
-	admitted   int     // entries since the shape was built or checked
+	threshold  float32 // the priority at which the sample has no more room
+	built      int     // the size of the sample when the shape was built
+	admitted   int     // the number of entries added since the shape was built or checked
 	generation uint64  // how often the column has changed so much that its sample was replaced
 	rebuilt    bool    // whether the other servers have yet to rebuild the shape
 	watch      watch
@@ -39,24 +39,24 @@ type Tracker struct {
 type entry struct {
 	value    float64
 	priority float32
-	unshared bool // whether no MIX has had it
+	unshared bool // whether the entry has not been in a MIX yet
 }
 
 func compareEntries(a, b entry) int {
 	return cmp.Or(cmp.Compare(a.priority, b.priority), cmp.Compare(a.value, b.value))
 }
 
-// Priority returns that of the numbers of a row, from the rows before it and a random number. Later rows
-// are preferred, so that the sample forgets slowly (Cormode et al. 2009).
+// Priority returns the sampling priority of a row's numbers, from the count of earlier rows and a
+// random number. Later rows are preferred, so that the sample forgets slowly (Cormode et al. 2009).
 func Priority(rows float64, random uint64) float32 {
 	exponential := -logarithm((float64(random>>11) + 0.5) / (1 << 53))
 	return float32(logarithm(max(exponential, 1e-18)) - rows/horizon)
 }
 
-const horizon = 1 << 16 // rows
+const horizon = 1 << 16 // the rows over which the sample forgets
 
-// Range returns the numbers that can be expected: up to one distance of cuts beyond those that were seen,
-// but not with another sign.
+// Range returns the range of expected numbers: up to one cut interval beyond those seen, but
+// without a change of sign.
 func (t *Tracker) Range() (low, high float64) {
 	if t.used < 2 {
 		return t.Least, t.Most
@@ -117,12 +117,12 @@ type Change uint8
 const (
 	Unchanged Change = iota
 	Refined
-	Moved // so far that weights for the earlier shape no longer fit
+	Moved // the shape has moved so far that weights for the earlier shape no longer fit
 )
 
 // Add learns a number with its priority.
 func (t *Tracker) Add(x float64, priority float32) Change {
-	first := t.used == 1 && keyOf(x) != t.keys[0] // the first other number of a constant column must not be missed
+	first := t.used == 1 && keyOf(x) != t.keys[0] // the first different number in a constant column must not be missed
 	if first {
 		priority = min(priority, t.sample[0].priority)
 	}
@@ -180,8 +180,8 @@ func (t *Tracker) grown() bool {
 	return len(t.sample) > t.built && (10*len(t.sample) >= 11*t.built || len(t.sample) == t.size())
 }
 
-// breached reports whether the sample has enough numbers beyond the fences to widen these by half. That
-// takes time to find out, so it only checks for every fourth such number.
+// breached reports whether the sample has enough numbers beyond the fences to widen them by half.
+// That takes time to find out, so it only checks for every fourth such number.
 func (t *Tracker) breached() bool {
 	outliers := 0
 	for _, e := range t.sample {
@@ -199,7 +199,7 @@ func (t *Tracker) breached() bool {
 
 // stretched reports whether a target is far from the mean, and the sample has enough like it to change its scale.
 func (t *Tracker) stretched(x float64) bool {
-	const far = 5 // standard deviations
+	const far = 5 // in standard deviations
 	if !t.Targets || math.Abs(t.Raw.Score(x)) < far {
 		return false
 	}
@@ -248,7 +248,7 @@ func (t *Tracker) Entries(yield func(priority float32, x float64) bool) {
 	}
 }
 
-// Median returns the middle number of the sample, or false if that is empty.
+// Median returns the middle number of the sample, or false if the sample is empty.
 func (t *Tracker) Median() (float64, bool) {
 	if len(t.sample) == 0 {
 		return 0, false
@@ -264,7 +264,7 @@ func (t *Tracker) distribution() distribution {
 	return newDistribution(values)
 }
 
-// rebuild derives the shape from the sample. alone reports whether the other servers have another one.
+// rebuild derives the shape from the sample. alone reports whether the other servers have a different shape.
 func (t *Tracker) rebuild(alone bool) Change {
 	d := t.distribution()
 	fresh := t.used == 0
@@ -281,7 +281,7 @@ func (t *Tracker) rebuild(alone bool) Change {
 	}
 	t.watch.restart()
 	tolerance := 1.0
-	if t.Targets { // their scale affects all weights
+	if t.Targets { // the scale of the targets affects all weights
 		tolerance = 0.25
 	}
 	if established && t.Raw.Distance(&before) > tolerance {

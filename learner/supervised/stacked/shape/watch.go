@@ -8,12 +8,12 @@ import (
 // window is the number of values that are compared with a shape at a time.
 const window = 256
 
-// watch detects that a column suddenly has other numbers, as after a change of its unit. Seasons and
+// watch detects that a column suddenly has different numbers, as after a change of its unit. Seasons and
 // trends also move numbers, but they do so all the time, and the model keeps predicting well.
 type watch struct {
-	bins [cuts + 2]uint16 // of the window, as from Place; the last are the numbers above all cuts
+	bins [cuts + 2]uint16 // the window's counts by bin of Place; the last bin has the numbers above all cuts
 	n    int
-	loss float64 // the model's, summed over the window
+	loss float64 // the model's loss, summed over the window
 
 	// usualDistance is about the largest distance of recent windows, and usualLoss their mean loss.
 	// Both count from the first window on.
@@ -21,7 +21,7 @@ type watch struct {
 	calm                     bool
 
 	suspect bool    // whether the last window was too distant
-	recent  []entry // of the window, if so
+	recent  []entry // the window's entries, kept only while suspect is set
 }
 
 // steady reports whether recent windows were as near to the shape as chance allows.
@@ -36,7 +36,7 @@ func (w *watch) restart() {
 
 // Feedback is how a model has done on a row.
 type Feedback struct {
-	Loss         float64 // of its answer, from 0 to 2
+	Loss         float64 // the loss of the model's answer, from 0 to 2
 	Contradicted bool    // whether recent rows have contradicted the earlier ones
 	Atypical     bool    // whether the row must not change a shape that has room for its number
 }
@@ -127,8 +127,8 @@ func (s *Shape) distance(bins *[cuts + 2]uint16) float64 {
 	return distance
 }
 
-// varied reports whether numbers are measurements rather than a few levels, such as the current year. A new level
-// is no new unit, and a shape that moved for it would only disturb the weights.
+// varied reports whether numbers are measurements rather than a few levels, such as the current year. A new
+// level is not a new unit, and a shape that moved for it would only disturb the weights.
 func varied(entries []entry) bool {
 	const levels = 3
 	var seen []float64

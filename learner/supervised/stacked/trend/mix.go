@@ -12,7 +12,7 @@ const (
 	largestCovariance = 1e230
 )
 
-// Merge makes the fit that of a mixture, in which the rows of another fit have a share.
+// Merge mixes other into the fit, so that other's rows have the given share.
 func (f *Fit) Merge(other *Fit, share float64) {
 	if !other.Ready() {
 		return
@@ -21,7 +21,7 @@ func (f *Fit) Merge(other *Fit, share float64) {
 		f.addMoments(other.Mean())
 		share = 1
 	}
-	theirs, ours := []int{0}, []int{0} // the indexes of the moments that both have
+	theirs, ours := []int{0}, []int{0} // the indexes of the moments that both fits have
 	for i, column := range other.columns {
 		if own := f.enter(Value{column, other.means[1+i]}); own > 0 {
 			theirs, ours = append(theirs, 1+i), append(ours, own)

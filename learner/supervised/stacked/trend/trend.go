@@ -6,15 +6,15 @@ import "math"
 
 const (
 	maxColumns = 64
-	memory     = 4096 // rows over which the moments fade
+	memory     = 4096 // the rows over which the moments fade
 )
 
 // Fit has the means and covariances of the target and the first columns, and the slopes that follow from
 // them. The zero value has learned nothing.
 type Fit struct {
-	rows    uint64   // all that it was given
-	weight  float64  // of the rows in the moments
-	columns []uint64 // their hashes
+	rows    uint64   // the number of rows learned
+	weight  float64  // the total weight of the rows in the moments
+	columns []uint64 // the hashes of the columns' keys
 	slopes  []float64
 	index   [4 * maxColumns]uint8 // a hash table with the indexes of the columns among the moments, or 0
 
@@ -35,10 +35,10 @@ func at(i, j int) int { return max(i, j)*(max(i, j)+1)/2 + min(i, j) }
 // Ready reports whether the fit has learned anything.
 func (f *Fit) Ready() bool { return f.weight > 0 }
 
-// Weight returns that of the rows that the fit remembers.
+// Weight returns the total weight of the rows that the fit remembers.
 func (f *Fit) Weight() float64 { return f.weight }
 
-// Mean returns that of the recent targets. The fit must be ready.
+// Mean returns the mean of the recent targets. The fit must be ready.
 func (f *Fit) Mean() float64 { return f.means[0] }
 
 // slot returns the entry of a column in the hash table, or the free one for it.
@@ -59,7 +59,7 @@ func (f *Fit) Line(column uint64) (slope, mean float64) {
 	return f.slopes[i-1], f.means[i]
 }
 
-// Deviation returns that of a column, or 0.
+// Deviation returns the standard deviation of a column, or 0.
 func (f *Fit) Deviation(column uint64) float64 {
 	i := int(*f.slot(column))
 	if i == 0 {
@@ -68,7 +68,7 @@ func (f *Fit) Deviation(column uint64) float64 {
 	return math.Sqrt(f.covariances[at(i, i)])
 }
 
-// TargetDeviation returns that of the recent targets. The fit must be ready.
+// TargetDeviation returns the standard deviation of the recent targets. The fit must be ready.
 func (f *Fit) TargetDeviation() float64 { return math.Sqrt(f.covariances[0]) }
 
 // enter returns the index of a value's column among the moments. It adds the column, with the value as
@@ -89,8 +89,8 @@ func (f *Fit) addMoments(mean float64) {
 	f.covariances = append(f.covariances, make([]float64, len(f.means))...)
 }
 
-// Stride returns of how many rows the fit needs only one, with the weight of all. The time for a row grows with the
-// square of the columns, so a fit with many takes a sample once it has enough rows.
+// Stride returns n such that the fit needs only every nth row, with n times the weight. The time for a row
+// grows with the square of the columns, so a fit with many takes a sample once it has enough rows.
 func (f *Fit) Stride() uint64 { return 1 + uint64(min(f.weight/512, float64(len(f.columns))/3)) }
 
 // Learn learns a row with a weight above 0. A missing number counts as the mean of its column.
@@ -114,7 +114,7 @@ func (f *Fit) Learn(values []Value, target, weight float64) {
 	}
 }
 
-// approach moves the moments by a share towards a point with some offsets from the means.
+// approach moves the moments by a share towards a point with the given offsets from the means.
 func (f *Fit) approach(offsets []float64, share float64) {
 	for i, a := range offsets {
 		step := float64(share * a)
