@@ -12,14 +12,13 @@ import (
 // owners is the number of servers that store a new row.
 const owners = 2
 
-// add stores a datum under a new id and returns [id, score]. In a cluster, the
-// row is stored on the servers to which the ring assigns the id, and the score
-// is that of the first one. If the first one fails, the datum is not stored,
-// and the call fails. If another one fails, the row is on one server fewer
-// until the next MIX.
+// add stores a datum under a new id and returns [id, score]. In a cluster, the row is stored on the
+// owners of the id, and the first owner computes the score. If the first owner fails, the datum is
+// not stored, and the call fails. If another owner fails, the row has one replica fewer until the
+// next MIX.
 //
-// The model is never locked while another server is called, and the method
-// called there calls no other server.
+// The model is never locked while another server is called, and the method called there calls no
+// other server.
 func (a *Anomaly) add(c *engine.Call) error {
 	s, ok := a.calls.Get().(*call)
 	if !ok {

@@ -35,7 +35,7 @@ type Anomaly struct {
 	owners *similar.OwnedRows // nil if the method stores no original features
 
 	latest *outliers.List
-	nextID atomic.Uint64 // for the next row, if standalone
+	nextID atomic.Uint64 // the id of the next row, if standalone
 	calls  sync.Pool     // of *call, for add
 }
 

@@ -23,7 +23,7 @@ type statistics struct {
 
 	unlearner unlearner.Unlearner // receives the rows that a MIX adds and removes; may be nil
 	gone      func(id []byte)     // called for rows that a MIX removes
-	putting   bool                // within Put
+	putting   bool                // true during Put
 }
 
 // pair is the k-distance and the local reachability density of a row.

@@ -42,7 +42,7 @@ func (m *adaptiveModel) ledgers() [3]ledger {
 	return [3]ledger{m.players.ledger, m.contexts.rewards, m.contexts.features.ledger}
 }
 
-// valuesOf appends the values of the given arms, given those of all arms by number.
+// valuesOf appends byArm[n] for each number n in arms.
 func valuesOf[T any](dst []T, arms []uint32, byArm []T) []T {
 	for _, arm := range arms {
 		dst = append(dst, byArm[arm])

@@ -62,8 +62,8 @@ func (d decay) none() bool { return d.retained == 1 && d.drifted == 0 }
 
 // of returns the aged earlier sums of an arm. later is the n of the arm's later sums.
 func (d decay) of(earlier sums, later float64) sums {
-	// Had both parts been one, the later pulls would have sped up the aging.
-	// The exact effect depends on their order, which is not stored.
+	// If the earlier and later sums had been kept together, the later pulls would have sped up the
+	// aging. The exact effect depends on their order, which is not stored.
 	factor := d.retained / ((1 + d.drifted*earlier.n) * (1 + d.drifted*later))
 	return sums{factor * earlier.n, factor * earlier.sum, factor * earlier.squares}
 }

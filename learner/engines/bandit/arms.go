@@ -7,9 +7,8 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// arms numbers the registered arms, and those deleted here for which a MIX
-// still brings results of other servers. Numbers are reused after an arm is
-// deleted.
+// arms numbers the registered arms, and locally deleted arms for which MIX still delivers other
+// servers' results. Numbers are reused after an arm is deleted.
 type arms struct {
 	numbers map[string]uint32
 	list    []arm // by number

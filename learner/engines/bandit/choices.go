@@ -46,8 +46,8 @@ func newChoices(o adaptiveOptions, env engine.Env) *choices {
 	}
 }
 
-// unlearnedZeros appends for each available arm how many of their open choices have probably
-// brought 0, although the rewards of later ones have been learned.
+// unlearnedZeros appends for each available arm how many of its open choices probably have the
+// reward 0, although the rewards of later ones have been learned.
 func (c *choices) unlearnedZeros(dst []float64, a *arms, available []uint32) []float64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -144,7 +144,7 @@ func (c *choices) take(id string, reward float64) (feedback, error) {
 		return feedback{}, errNoChoice
 	}
 	o, number := c.end(e, reward)
-	if e.Inherited { // its number is another server's
+	if e.Inherited { // the choice's number belongs to another server
 		return o, nil
 	}
 	o.presumed = o.presumed && number >= c.replaced

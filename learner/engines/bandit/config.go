@@ -69,7 +69,7 @@ const adaptiveMethod = "adaptive"
 
 // adaptiveOptions are the parameters of the method adaptive.
 type adaptiveOptions struct {
-	assumeUnrewarded bool          // as in options; it concerns only players
+	assumeUnrewarded bool          // see options.assumeUnrewarded; it concerns only players
 	retention        float64       // the factor by which each pull shrinks the earlier ones
 	timeout          time.Duration // how long until a choice is presumed to have the reward 0
 	seed             uint32

@@ -2,13 +2,13 @@ package bandit
 
 import "math"
 
-// lateness estimates from the order of rewards which open choices will get none. Choices are given by
-// their sequence numbers.
+// lateness estimates from the order of rewards which open choices will get none. Choices are given by their
+// sequence numbers.
 //
-// Clients may report only rewards other than 0. If the zeros were learned after the timeout, the model
-// would see nothing but successes until then. So a choice is presumed to have brought 0 once it has been
-// overtaken by more rewards than is usual, as TCP detects a lost packet. A late reward corrects that
-// only approximately, so a client that reports every reward should rarely meet a presumption.
+// Clients may report only rewards other than 0. If the zeros were learned after the timeout, the model would
+// see nothing but successes until then. So a choice is presumed to have the reward 0 once it has been
+// overtaken by more rewards than is usual, as TCP detects a lost packet. A late reward corrects that only
+// approximately, so a client that reports every reward should rarely meet a presumption.
 type lateness struct {
 	rewarded   uint64  // the latest choice with a reward
 	reordering float64 // the most choices by which a recent reward has been overtaken
@@ -64,7 +64,7 @@ func (l *lateness) overdue(choice uint64) bool {
 	return choice+uint64(patience*l.reordering) < l.rewarded
 }
 
-// overtakenZeros estimates how many choices from first on have brought 0 and were overtaken by a reward.
+// overtakenZeros estimates how many choices from first on have the reward 0 and were overtaken by a reward.
 func (l *lateness) overtakenZeros(first uint64) float64 {
 	if l.complete() {
 		return 0

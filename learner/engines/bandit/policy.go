@@ -44,11 +44,11 @@ const (
 	greed    = 10  // scales the gaps between arms in SquareCB
 )
 
-// probabilities appends the probability of choosing each arm, by SquareCB (Foster and Rakhlin, "Beyond
-// UCB", ICML 2020): it falls with the gap to the best arm and with the number of pulls.
+// probabilities appends the probability of choosing each arm, by SquareCB (Foster and Rakhlin, "Beyond UCB",
+// ICML 2020): it falls with the gap to the best arm and with the number of pulls.
 //
 // all has the sums of all arms, and the lists describe the available ones. If only rewards other than 0 are
-// reported, these arrive before the zeros, and the arms that were chosen lately would seem better than they
+// reported, they arrive before the zeros, and the arms that were chosen lately would seem better than they
 // are. The zeros that are not learned yet therefore lower a positive estimate.
 func probabilities(dst []float64, all sums, pulls float64, estimates []estimate, learned []sums, zeros []float64) []float64 {
 	mean, deviation := all.spread()

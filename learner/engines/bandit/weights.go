@@ -14,8 +14,8 @@ func newArmsWithShared() *arms {
 
 // The precisions of the priors, relative to the precision of the rewards.
 const (
-	sharedPrecision = 100      // of a shared weight around 0
-	armPrecision    = 1 / 0.03 // of an arm's weight around the shared one
+	sharedPrecision = 100      // the prior precision of a shared weight around 0
+	armPrecision    = 1 / 0.03 // the prior precision of an arm's weight around the shared weight
 )
 
 // sharing returns how much the shared weights count after that many pulls. In a young model, they would

@@ -26,7 +26,7 @@ import (
 type Burst struct {
 	options options
 	peers   engine.Peers // nil without peers; then every keyword is processed
-	combine bool         // as in engine.Env
+	combine bool         // see engine.Env.Combine
 
 	byName     map[string]*keyword
 	keywords   []*keyword              // in the order of their names

@@ -88,8 +88,7 @@ func (b *Burst) getResult(c *engine.Call, newest bool) error {
 	return nil
 }
 
-// getBursts returns {keyword: window} for the keywords that are in a burst, of
-// those that are processed here.
+// getBursts returns {keyword: window} for the locally processed keywords that are in a burst.
 func (b *Burst) getBursts(c *engine.Call, newest bool) error {
 	d := mpack.Decode(&c.Args)
 	m := readMoment(d, newest)

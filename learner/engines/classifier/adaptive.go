@@ -115,7 +115,7 @@ func learnByDensity(t *adaptive.Table, v *fv.Vector, s *adaptive.Scores, y adapt
 // evaluate records how well the scores, which are in m, predict the label.
 func (a *adaptiveMethod) evaluate(label []byte, d *datum.Datum, v *fv.Vector, m *scratch) {
 	listing, factor := a.table.Listing(), a.table.Factor()
-	scores := m.sums // their softmax becomes the probabilities
+	scores := m.sums // the softmax of these scores gives the probabilities
 	y := a.table.Find(label)
 	best, top, right := adaptive.NoLabel, 0.0, 0.0
 	for i, l := range listing {

@@ -23,7 +23,7 @@ type Classifier struct {
 	*vectors.Engine[method]
 	quality  *quality       // nil if evaluation is off
 	pending  *waiting.Store // answers without a label
-	oneByOne bool           // as in vectors.Trainer
+	oneByOne bool           // see vectors.Trainer.OneByOne
 }
 
 // method is a way to learn.

@@ -25,8 +25,8 @@ type linearModel struct {
 	quality      *quality            // nil if evaluation is off
 }
 
-// maxStep is the largest change of a weight. After a larger one, a margin of 1 would
-// be lost in rounding. Only data whose features are all tiny would need it.
+// maxStep is the largest change of a weight. After a larger change, a margin of 1 would be lost in
+// rounding. Only data whose features are all tiny would need it.
 const maxStep = 1e12
 
 func newLinear(r *rule, regularization float32, u unlearner.Unlearner, env engine.Env) *linearModel {

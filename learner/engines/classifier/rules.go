@@ -43,7 +43,7 @@ var aliases = map[string]string{
 // example is a vector to learn from, as scored with the current weights.
 type example struct {
 	vector   *fv.Vector
-	right    bool    // whether its label has the best score already
+	right    bool    // whether the example's label already has the best score
 	margin   float64 // that label's score minus the best of the others
 	variance float64 // the variance of the margin; 0 for rules without variances
 }

@@ -45,7 +45,7 @@ type scoreScale struct {
 	factor        float64
 }
 
-// toLogOdds converts scores in place. Those from probabilities get the mean 0, which is the score of a new label.
+// toLogOdds converts scores in place. Scores converted from probabilities get the mean 0, which is the score of a new label.
 func (s scoreScale) toLogOdds(scores []float64) {
 	if !s.probabilities {
 		for i := range scores {

@@ -81,8 +81,8 @@ func readNews(r *mpack.Reader) (news, error) {
 	return n, nil
 }
 
-// newsFold interleaves the diffs with the newest version, so that the points of no server count as
-// more recent than those of another.
+// newsFold interleaves the diffs with the newest version, so that no server's points count as more
+// recent than another's.
 type newsFold struct {
 	version uint64
 	points  []timed

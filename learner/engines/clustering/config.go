@@ -11,7 +11,7 @@ import (
 // block starts reading a parameter block, which is required.
 func block(v *config.Value, path string) *config.Reader {
 	if v == nil {
-		path = "" // as the original reports it
+		path = "" // the original reports an empty path
 	}
 	return config.Read(v, path)
 }

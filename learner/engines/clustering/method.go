@@ -26,7 +26,7 @@ type method interface {
 // errNotPerformed is the error for requests before there are clusters.
 var errNotPerformed error = outcome.NotClustered
 
-// centers are those of k-means or of a mixture of normal distributions.
+// centers are the cluster centers of k-means or of a mixture of normal distributions.
 type centers interface {
 	// Run replaces the centers. If it fails, they remain unchanged.
 	Run(s *sparse.Sample) error

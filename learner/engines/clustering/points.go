@@ -68,7 +68,7 @@ type pointReader struct {
 	features []sparse.Feature
 	datum    datum.Datum
 
-	fields []any // for Decoder.Fields
+	fields []any // pointers to the fields above, for Decoder.Fields
 	batch  sparse.Batch
 }
 

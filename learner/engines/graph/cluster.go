@@ -183,8 +183,8 @@ func (g *Graph) logMissing(i int, o engine.Peer, err error) {
 	g.log.Warn(fmt.Sprintf("cannot create %dth replica (%s): %s", i, err, o.Addr))
 }
 
-// newID returns an id above all that this server has had. It skips those of a
-// model that is loaded during the call.
+// newID returns an id above all that this server has had. It skips the ids of a model that is
+// loaded during the call.
 func (g *Graph) newID(c *engine.Call) (uint64, error) {
 	for {
 		c.RLock()

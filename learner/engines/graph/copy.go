@@ -144,7 +144,7 @@ func (g *Graph) removeAll(below, at uint64) {
 		return
 	}
 	g.removed.addAll(below, at)
-	for _, id := range slices.Sorted(maps.Keys(g.edges.slots)) { // in this order on every server
+	for _, id := range slices.Sorted(maps.Keys(g.edges.slots)) { // sorted, so that all servers use the same order
 		if id < below && g.edges.get(id).changed < at {
 			g.removeEdge(id) //nolint:errcheck // it exists
 		}
@@ -173,7 +173,7 @@ func (s *store) digest(id uint64) uint64 {
 		e := &s.edges.rows[slot]
 		b := mpack.AppendUint(room[:0], e.id)
 		b = mpack.AppendUint(b, e.target)
-		sum += crc64.Checksum(e.properties.append(b), digestTable) // in any order
+		sum += crc64.Checksum(e.properties.append(b), digestTable) // a sum does not depend on the order of the edges
 	}
 	return sum
 }

@@ -187,7 +187,7 @@ func (m *member) create(c *engine.Call, list []record) error {
 	return err
 }
 
-// newID returns an id above those of the edges that this server had before.
+// newID returns an id above the ids of all edges that this server had before.
 func (m *member) newID(c *engine.Call) (uint64, error) {
 	for {
 		c.RLock()
@@ -251,8 +251,8 @@ func (m *member) replicate(c *engine.Call, list []record) error {
 	return nil
 }
 
-// nextHolders returns the candidates that are to get the missing copies of a record. It prefers those
-// on machines without a copy.
+// nextHolders returns the candidates that are to get the missing copies of a record. It prefers
+// candidates on machines without a copy.
 func (m *member) nextHolders(holders, candidates []engine.Peer) []engine.Peer {
 	if len(holders) == replicas {
 		return nil

@@ -30,7 +30,7 @@ type link struct {
 	id, changed uint64
 	properties  properties
 	from, to    uint32 // the slots of its ends
-	outAt, inAt uint32 // its indexes in the edge lists of from and to
+	outAt, inAt uint32 // the edge's indexes in the edge lists of from and to
 }
 
 func newNetwork(tombstones bool) *network {

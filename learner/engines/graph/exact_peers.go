@@ -13,8 +13,8 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// peerClient calls other servers on behalf of clients. It remembers those that have let a call
-// time out, so that further calls do not wait for them if others can stand in.
+// peerClient calls other servers on behalf of clients. It remembers the servers that have let a
+// call time out, so that further calls do not wait for them if others can stand in.
 type peerClient struct {
 	engine.Peers
 	now func() time.Time

@@ -7,8 +7,8 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 )
 
-// Rejoin implements engine.Rejoiner. It restores two copies of all records: this server collects those that
-// it owns from all others. When all owners have done that, it drops the records that it does not own.
+// Rejoin implements engine.Rejoiner. It restores two copies of all records: this server collects the records that it
+// owns from all other servers. When all owners have done that, it drops the records that it does not own.
 func (m *member) Rejoin(c *engine.Call) error {
 	others, err := engine.NewOthers[[]record](c.Context, m.env.Peers)
 	if err != nil {
@@ -23,8 +23,8 @@ func (m *member) Rejoin(c *engine.Call) error {
 
 func (m *member) owns(r *record) bool { return m.env.Owns([]byte(r.name), replicas) }
 
-// collect merges the records of another server that belong here. It also updates those that are
-// here without belonging here, so that they cannot outlive their tombstones.
+// collect merges the records of another server that belong here. It also updates local records that
+// this server does not own, so that they cannot outlive their tombstones.
 func (m *member) collect(c *engine.Call, o *engine.Other[[]record]) error {
 	for p := (page{more: true}); p.more; {
 		var err error

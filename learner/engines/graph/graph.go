@@ -27,7 +27,7 @@ type Graph struct {
 	damping   float64
 	landmarks int          // the maximum number of landmarks in a forest
 	peers     engine.Peers // nil if standalone
-	combine   bool         // as in engine.Env
+	combine   bool         // see engine.Env.Combine
 	now       func() time.Time
 	log       *slog.Logger
 	mixables  []engine.Mixable

@@ -94,7 +94,7 @@ func appendNumbers(b []byte, list ...uint64) []byte {
 	return b
 }
 
-// getNodes returns copies of nodes. It can leave out some at the end.
+// getNodes returns copies of nodes. The result may cover only the first ids.
 func (g *Graph) getNodes(c *engine.Call) error {
 	d := mpack.Decode(&c.Args)
 	ids := readIDs(d)

@@ -9,7 +9,7 @@ import (
 
 // remembered is what another server remembers of removals.
 type remembered struct {
-	all, allAt uint64            // as in removals
+	all, allAt uint64            // see removals.all and removals.allAt
 	smallest   uint64            // the smallest id of a node on that server
 	times      map[uint64]uint64 // by id
 }

@@ -55,14 +55,13 @@ type node struct {
 // used reports whether the node has edges.
 func (n *node) used() bool { return len(n.in)+len(n.out) > 0 }
 
-// edge is a directed edge. It is in the lists of those of its ends that existed
-// on this server when it was created. The others may be on other servers or not
-// exist.
+// edge is a directed edge. It is listed at each end that existed on this server when the edge was
+// created. Other ends may be on other servers or not exist.
 type edge struct {
 	id, changed    uint64 // changed is as in node
 	properties     properties
 	source, target uint64
-	out, in        bool // whether it is listed at its source, at its target
+	out, in        bool // whether the edge is listed at its source, and at its target
 }
 
 // createNode adds a node without properties and edges unless it exists.
@@ -143,8 +142,7 @@ func (s *store) removeGlobal(id uint64) error {
 	return nil
 }
 
-// createEdge adds an edge to those of its ends that are on this server, at
-// least one.
+// createEdge adds an edge and lists it at its local ends. At least one end must be on this server.
 func (s *store) createEdge(e edge) error {
 	if _, ok := s.edges.find(e.id); ok {
 		return errEdgeExists

@@ -6,7 +6,7 @@ import "github.com/jubatus/jubatus-go/rpc/mpack"
 type filter struct {
 	allows bool         // whether the listed items are the only ones to admit, or those to exclude
 	n      int          // how many are listed
-	names  mpack.Reader // in the arguments of the call
+	names  mpack.Reader // reads the listed items from the arguments of the call
 }
 
 // readFilter returns the reader of a list of items.

@@ -37,7 +37,7 @@ func itemName(feature string) string { return strings.TrimSuffix(feature, itemSu
 type rating struct {
 	item   []byte
 	value  float64
-	listed bool // whether it is only named, without a value
+	listed bool // whether the item is only named, without a value
 }
 
 // Convert implements converter. A number is the rating of the item that its key names. A string, or

@@ -87,7 +87,7 @@ type recommendation struct {
 	score float64
 }
 
-// recommend returns the best items that the user does not have and a filter admits. Those that no neighbor
+// recommend returns the best items that the user does not have and a filter admits. Items that no neighbor
 // has get the score 0 and are ordered by their frequency. Items that the neighbors dislike are left out.
 func (t *taste) recommend(size int, f filter) []recommendation {
 	for name := range f.features {

@@ -20,7 +20,7 @@ import (
 // adaptiveMethod is the recommended method. It needs no parameters: package
 // adaptive chooses the learning rates, and targets are standardized.
 type adaptiveMethod struct {
-	table   *adaptive.Table // its only label is "+"
+	table   *adaptive.Table // the only label is "+"
 	targets targets
 	network *neural.Network    // nil for none
 	quality *evaluation.Values // nil if evaluation is off

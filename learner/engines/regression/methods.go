@@ -62,7 +62,7 @@ func newMethod(name string, parameter *config.Value, env engine.Env) (method, er
 func readLinear(r *rule, parameter *config.Value, env engine.Env) (method, error) {
 	path := ".parameter"
 	if parameter == nil {
-		path = "" // as the original has it
+		path = "" // the original reports an empty path
 	}
 	o := config.Read(parameter, path)
 	var rate, regularization, sensitivity float32

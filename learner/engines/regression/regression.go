@@ -26,7 +26,7 @@ type Regression struct {
 	*vectors.Engine[method]
 	quality  *evaluation.Values // nil if evaluation is off
 	pending  *waiting.Store     // predictions whose value is not known yet
-	oneByOne bool               // as in vectors.Trainer
+	oneByOne bool               // see vectors.Trainer.OneByOne
 }
 
 // method is a way to learn.

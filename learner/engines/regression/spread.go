@@ -33,7 +33,7 @@ func (s *spread) add(x float64) {
 		sorted = slices.Delete(sorted, at, at+1)
 	}
 	at, _ := slices.BinarySearch(sorted, x)
-	_ = slices.Insert(sorted, at, x) // in the same memory
+	_ = slices.Insert(sorted, at, x) // inserts in place, because sorted has spare capacity
 	s.recent[i] = x
 
 	s.n++

@@ -53,7 +53,7 @@ func (t momentTargets) Unpack(r *mpack.Reader, from engine.Source) (commit func(
 // columnTargets are the targets of edition 2, whose scale early outliers do not distort.
 type columnTargets struct {
 	*columns.Table
-	row columns.Row // for add, which has exclusive access
+	row columns.Row // reusable memory for add, which has exclusive access
 }
 
 func (t *columnTargets) add(x float64) {

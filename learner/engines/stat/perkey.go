@@ -23,7 +23,7 @@ type perKey struct {
 
 	windows  map[string]*series
 	removals removals
-	shared   spread // as in Stat
+	shared   spread // the sum over all servers; see Stat.shared
 
 	// hasCopies is set once another server may have some of the same values, because keys have two owners.
 	hasCopies bool

@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// removals remembers when keys were removed, so that the outdated copy of a server that was away does not bring their
-// values back. The zero value has none.
+// removals remembers when keys were removed, so that the outdated copy of a server that was down
+// does not bring their values back. The zero value has none.
 type removals struct {
 	byKey map[string]stamp
 	bytes int

@@ -30,8 +30,8 @@ type slot struct {
 
 	// The remaining fields are only set in the first slot of a column.
 
-	declaration      // of the kind cell.Unknown if there is none
-	alone       bool // whether it is the column's only value, and has no index
+	declaration      // has the kind cell.Unknown if the column is not declared
+	alone       bool // whether this is the column's only value, and has no index
 	values      int32
 	row         int32 // the column's row in the table, or -1
 }

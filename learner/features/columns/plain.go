@@ -5,10 +5,10 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/datum"
 )
 
-// A datum is plain if a literal, unscaled table reads all its values as they were sent: it has one
-// number for each of some columns of numbers, and one string for each of some undeclared columns
-// of strings. Converters with simple rules need less time for such a datum than it takes to fill
-// and count its cells, so it is read and learned without them.
+// A datum is plain if a literal, unscaled table reads all its values as they were sent: it has only
+// single numbers in columns of numbers, and single strings in undeclared columns of strings.
+// Converters with simple rules need less time for such a datum than it takes to fill and count its
+// cells, so it is read and learned without them.
 
 // isPlain reports whether data with the keys of the slots are plain.
 func (t *Table) isPlain(slots []slot) bool {

@@ -17,8 +17,8 @@ var ErrUnknown = fmt.Errorf("%w to the model, or all their values are missing; g
 // Row is a datum as a table has read it. It refers to the datum's memory. The zero Row is ready
 // to use, and can be reused for other data.
 type Row struct {
-	// Cells are the values that are neither missing nor ignored. Those of a column are adjacent,
-	// and their order does not depend on that of the datum's keys, or of the strings in an array.
+	// Cells are the values that are neither missing nor ignored. The cells of a column are adjacent, and
+	// their order does not depend on that of the datum's keys, or of the strings in an array.
 	Cells []Cell
 	// Data is how many data the table has learned.
 	Data float64
@@ -57,7 +57,7 @@ type Cell struct {
 
 	known    bool // whether the column is recorded, or the table cannot record it
 	declared bool
-	quoted   bool  // whether it was a string other than a boolean
+	quoted   bool  // whether the value was sent as a string other than a boolean
 	offset   int32 // the offset of a time's zone, in seconds
 	row      int32 // the column's row in the table, or -1
 }

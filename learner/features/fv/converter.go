@@ -70,7 +70,7 @@ type numFilter struct {
 
 type stringRule struct {
 	extract extraction
-	feature plugin.StringFeature // if extract is extractPlugin
+	feature plugin.StringFeature // only set if extract is extractPlugin
 	sample  sampleWeight
 	global  globalWeight
 	suffix  string // the suffix of the feature keys, such as "@space#tf/idf"

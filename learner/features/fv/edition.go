@@ -109,7 +109,7 @@ func (c *Converter) fillCanonical(d *datum.Datum, v *Vector, s *scratch, update 
 				s.stringRules = append(s.stringRules, p.rules)
 			}
 		}
-		s.repeated = err == nil // a plain datum has the keys of the previous one
+		s.repeated = err == nil // a plain datum has the same keys as the previous datum
 		return err
 	}
 	s.repeated = false

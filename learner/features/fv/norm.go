@@ -19,7 +19,7 @@ func square(features []feature) float64 {
 	return sum
 }
 
-// normalize scales features so that the sum of their squares is that of a length.
+// normalize scales features so that their Euclidean norm is length.
 func normalize(features []feature, length float64) {
 	norm := math.Sqrt(square(features)) / length
 	if norm == 0 {

@@ -2,12 +2,12 @@ package fv
 
 import "slices"
 
-// products adds the products of all pairs of some features, including the squares. Most rows of
-// a table have the same factors, so it keeps the keys of their products. The zero value is ready
-// to use.
+// products adds the products of all pairs of a set of features, including the squares. Most rows of
+// a table have the same factors, so it keeps the keys of their products. The zero value is ready to
+// use.
 type products struct {
 	factors []byte // the keys of the last factors
-	lengths []int  // the lengths of those keys
+	lengths []int  // the length of each key in factors
 	keys    []byte // the keys of the factors' products
 }
 

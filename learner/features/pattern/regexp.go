@@ -26,7 +26,7 @@ const timeLimit = 5 * time.Second
 type Regexp struct {
 	expr  string
 	t     translation
-	limit time.Duration // for searching one text
+	limit time.Duration // the time limit for searching one text
 
 	linear  *regexp.Regexp // nil if Go's engine does not support the expression
 	later   *regexp.Regexp // linear, preceded by one character of context
@@ -132,7 +132,7 @@ type Search struct {
 	re     *Regexp
 	text   []byte
 	linear bool
-	whole  bool // without groups
+	whole  bool // whether Find omits the groups
 
 	// The following fields are for the backtracking engine.
 	runes   []rune

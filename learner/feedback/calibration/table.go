@@ -10,10 +10,10 @@ import (
 // Threshold describes the examples for which a label had at least a given probability.
 type Threshold struct {
 	Probability float64 `json:"probability"`
-	Share       float64 `json:"share"`     // their share of all examples
-	Precision   float64 `json:"precision"` // the share of them that had the label
-	Recall      float64 `json:"recall"`    // their share of all examples that had the label
-	Examples    float64 `json:"examples"`  // their number; older examples count less
+	Share       float64 `json:"share"`     // these examples' share of all examples
+	Precision   float64 `json:"precision"` // the share of these examples that had the label
+	Recall      float64 `json:"recall"`    // these examples' share of all examples that had the label
+	Examples    float64 `json:"examples"`  // the number of these examples; older ones count less
 }
 
 // Table is the result of get_thresholds. It begins with the probability 0, and ends with the highest one that examples reach.

@@ -19,7 +19,7 @@ type result struct {
 	precisions map[string]float64
 	thresholds *calibration.Thresholds // the source of precisions on a server; may be nil
 
-	extended bool // whether it has the optional fields
+	extended bool // whether the result has the optional fields
 }
 
 // part is the evaluation of a subset of the examples.

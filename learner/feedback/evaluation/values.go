@@ -25,7 +25,7 @@ type Values struct {
 
 // Estimate is a regression's answer to an example.
 type Estimate struct {
-	Value float64           // as the method estimate returns it
+	Value float64           // the value that the method estimate returns
 	None  bool              // whether the model had no answer, so that the value means nothing
 	Range calibration.Range // as estimate_quantiles would have returned it; unknown for most estimates
 }

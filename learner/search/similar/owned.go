@@ -146,7 +146,7 @@ func (h *OwnedRows) offers(id []byte) bool {
 	return exists && (len(times) > 0 || engine.Recorded(x.env.Peers)) || (exists || x.unlearner == nil) && x.env.Owns(id, copies)
 }
 
-// get returns copies of rows. It can leave out some at the end.
+// get returns copies of rows. The result may cover only the first ids.
 func (h *OwnedRows) get(c *engine.Call) error {
 	d := mpack.Decode(&c.Args)
 	var list copyList

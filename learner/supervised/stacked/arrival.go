@@ -81,7 +81,8 @@ func (a *arrivals) arrive(e *ensemble, r *rehearsal, x *example, s *Scratch, cla
 		}
 	}
 
-	// A lesson needs earlier rows. Synthetic rows cannot replace rows with vectors, so a loaded model has none of those.
+	// A lesson needs earlier rows. Synthetic rows cannot replace rows with vectors, so a loaded model has no earlier rows with
+	// vectors.
 	hasVectors := len(x.Elements) > 0
 	x.inLesson = inBurst && row.New() && !(hasVectors && r.warmUp > 0)
 	firstOfLabel := row.Count == 1 // a label's first row shows no burst yet, but would already change the labels of synthetic rows

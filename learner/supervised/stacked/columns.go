@@ -41,13 +41,13 @@ func (e *extent) merge(b extent) {
 // column is what a model knows about a key.
 type column struct {
 	last     uint64 // the catalog's number of the last row that had a value, so that a row counts once
-	numeric  int32  // its index among the columns with numbers, or -1
+	numeric  int32  // the column's index among the columns with numbers, or -1
 	frequent int32  // the column's row in the table of frequent values, or -1
 	tally           // includes what the server has learned since the last MIX
 	extent
 	features [numericFeatures]uint32 // caches the features of its numbers; 0 if one has not been looked up
-	past     bool                    // whether its numbers are derived from the history of ids, rather than read from a datum
-	counting bool                    // whether those derived numbers are counts
+	past     bool                    // whether the column's numbers are derived from the history of ids, rather than read from a datum
+	counting bool                    // whether the column's numbers are counts in the history of ids
 	reported bool                    // whether the dropping of its values has been logged
 
 	common, sent tally // the tally as of the last MIX, and as of the last diff

@@ -32,7 +32,7 @@ type dateWatch struct {
 type delays []columnDelays
 
 type columnDelays struct {
-	column int32 // its index in the catalog
+	column int32 // the column's index in the catalog
 	delay.Detector
 }
 

@@ -15,16 +15,16 @@ import (
 type example struct {
 	*rows.Row
 	kept      []byte     // the datum, followed by its past
-	truth     deep.Truth // with the weight as a multiple of the usual one
+	truth     deep.Truth // its weight is a multiple of the usual weight
 	feedback  shape.Feedback
 	surprise  float64 // the loss of the expert that ablest returns, or -1 if it had no answer
 	random    uint64
 	priority  float32 // decides whether its numbers enter the samples of their columns
-	sampled   bool    // whether its values count as frequent ones in crowded columns
+	sampled   bool    // whether the row's values count as frequent values in crowded columns
 	duplicate bool    // whether the experts have learned the same values before
-	repeated  bool    // whether it belongs to a further pass over the same rows
+	repeated  bool    // whether the row belongs to a further pass over the same rows
 
-	inProbation bool // whether it arrives during a probation; see contradiction.go
+	inProbation bool // whether the row arrives during a probation; see contradiction.go
 
 	// The following fields depend on how the row has arrived.
 	class int // the number of its label, or of the range of its target

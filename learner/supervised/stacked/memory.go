@@ -146,7 +146,7 @@ func (b *budget) evict(e *ensemble, cutoff linear.Rank) {
 	}
 	b.evicting = true
 
-	// The remaining features have new numbers, so those that are cached are wrong.
+	// The remaining features have new numbers, so cached numbers are invalid.
 	t.stamp = stamps.Add(1)
 	for i := range t.columns {
 		clear(t.columns[i].features[:])

@@ -84,7 +84,7 @@ type Model struct {
 type state struct {
 	ensemble  ensemble
 	past      past
-	hadNGrams bool // whether it was unpacked from a model with n-grams
+	hadNGrams bool // whether the state was unpacked from a model with n-grams
 	local
 }
 

@@ -53,7 +53,7 @@ func (n *number) divide(robust, isQuery bool) {
 	n.beyond = min(max(n.X, low), high) - n.known
 
 	// At the end of a long tail, the slope rests on a few rows, and a still larger number is often a mistake.
-	const longTail = 4 // in standard deviations
+	const longTail = 4 // a tail is long from this many standard deviations
 	if robust && math.Abs(n.shape.Raw.Score(n.known)) > longTail {
 		n.beyond = clip(n.beyond, (n.shape.Most-n.shape.Least)/4)
 	}
@@ -70,7 +70,7 @@ func (n *number) neutralize() {
 type pairs struct {
 	n       int // the number of factors; with more than MaxFactors, the row has no products
 	keys    [linear.MaxFactors]*rows.Key
-	factors [2]linear.Factors // their values for each linear model
+	factors [2]linear.Factors // the factors' values for each linear model
 
 	// ids are the features of the products of the keys in cached. They were found with the catalog's stamp.
 	cached []*rows.Key
@@ -243,7 +243,7 @@ func (f *features) addProducts() {
 	}
 }
 
-// findProducts looks up the features of the products. Those that are unknown keep their places, with no weights.
+// findProducts looks up the features of the products. Products that are unknown keep their places, with no weights.
 func (f *features) findProducts() {
 	p, index := &f.pairs, f.ensemble.linear.Index()
 	p.cached = append(p.cached[:0], p.keys[:p.n]...)

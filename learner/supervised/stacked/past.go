@@ -59,8 +59,8 @@ func idsOf(row *rows.Row) iter.Seq[*rows.Category] {
 	}
 }
 
-// addPast gives a row its past, unless it has one: that of its prediction, or else the present one. A row
-// that is learned a second time gets an empty past, because the current past includes its label.
+// addPast gives a row its past, unless it has one: the past stored with its prediction, or else the current
+// past. A row that is learned a second time gets an empty past, because the current past includes its label.
 func (m *Model) addPast(row *rows.Row, s *pastScratch, learns bool) {
 	if !row.HasIDs || row.Extended {
 		return

@@ -158,7 +158,7 @@ func (r *rehearsal) refit(e *ensemble, order selected.Order, seed uint64) {
 // scaleHasShifted reports whether the scale of the targets has moved so far since the last fit that the estimates suffer: by
 // at least half of their usual error. The trend does not depend on that scale, so its share of the estimates does not count.
 func (r *rehearsal) scaleHasShifted(e *ensemble) bool {
-	const negligible = 0.03 // in deviations of the targets
+	const negligible = 0.03 // the largest shift that is ignored, in deviations of the targets
 	shift := e.target.Raw.Distance(&r.fitted) * (1 - e.trend.share())
 	return shift > negligible && 4*shift*shift > e.stack.noise
 }

@@ -7,7 +7,7 @@ import "github.com/jubatus/jubatus-go/learner/kernels/layers"
 // same sample, so the network gets all rows again once it earns a share. Queries always consult it.
 const (
 	restingRows   = 20_000 // the network never rests before this many rows
-	restingShare  = 0.25   // it rests while its share of the stack is below this
+	restingShare  = 0.25   // the network rests while its share of the stack is below this
 	restingSample = 8      // a resting network learns one of this many rows
 )
 

@@ -48,7 +48,7 @@ func (p *past) chooseSubjects(e *ensemble) {
 	}
 }
 
-// candidate is a possible subject. Those with the lowest costs are chosen.
+// candidate is a possible subject. The candidates with the lowest costs are chosen.
 type candidate struct {
 	name string
 	cost float64

@@ -56,9 +56,9 @@ type MissingError struct{ Row int }
 
 func (e *MissingError) Error() string { return fmt.Sprintf("there are no statistics of row %d", e.Row) }
 
-// Refresh computes the statistics of rows from the rankings of their k nearest, list i being that
-// of rows[i]. All distances are renewed before the first density. Neighbors without statistics do
-// not count in densities. A row whose list is empty keeps its distance and gets the density 1.
+// Refresh computes the statistics of rows from the rankings of their k nearest, where list i belongs to
+// rows[i]. All distances are renewed before the first density. Neighbors without statistics do not count in
+// densities. A row whose list is empty keeps its distance and gets the density 1.
 func Refresh(rows []int, lists *topk.Lists, s Statistics, d Density) {
 	for i, row := range rows {
 		if list := lists.At(i); len(list) > 0 {

@@ -26,7 +26,7 @@ func (x *Index) makeRoom() bool {
 	return replaced || !x.isFull()
 }
 
-// leastRecent returns the entry that has had no update for the longest time. There must be one.
+// leastRecent returns the entry that has had no update for the longest time. The index must not be empty.
 func (x *Index) leastRecent() *entry {
 	a, b := back(x.probation), back(x.established)
 	if a == nil || b != nil && b.last < a.last {

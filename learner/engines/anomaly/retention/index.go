@@ -56,11 +56,11 @@ type contents struct {
 
 type entry struct {
 	id      string
-	last    uint64 // the clock at its latest update
+	last    uint64 // the clock at the id's latest update
 	gap     uint64 // the longest recent time between two updates
-	hour    uint32 // of its latest update; 0 if that is unknown
-	updates uint8  // up to mature
-	unmixed bool   // whether this server has updated it since the last MIX
+	hour    uint32 // the hour of the id's latest update; 0 if unknown
+	updates uint8  // the number of updates, capped at mature
+	unmixed bool   // whether this server has updated the id since the last MIX
 }
 
 // Losses counts the updates that a table has discarded since it was created or cleared.
@@ -166,7 +166,7 @@ func (x *Index) update(id []byte, updates float64, local bool) (admitted bool) {
 			return false
 		}
 		element = x.insert(&entry{id: string(id), last: x.clock})
-		if updates > 1 { // its gaps were on other servers
+		if updates > 1 { // the id's earlier updates were on other servers, so its gaps are unknown
 			element.Value.(*entry).gap = uint64(x.Len())
 		}
 	}

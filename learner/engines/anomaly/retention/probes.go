@@ -30,7 +30,7 @@ type probes struct {
 
 type probe struct {
 	hash    uint64
-	last    uint64 // the clock at its latest update
+	last    uint64 // the clock at the id's latest update
 	gap     uint64 // the time between the id's last two turns; 0 in its first turn
 	updates uint64
 }

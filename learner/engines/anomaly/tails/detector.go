@@ -23,7 +23,7 @@ import (
 type Detector struct {
 	columns *columns.Table
 	series  *table[stream]
-	keys    *table[profile] // of numbers and strings; allData stands for all rows
+	keys    *table[profile] // profiles of numbers and strings by key; allData stands for all rows
 	values  *table[float64] // how many data had a string value
 	sample  sample
 	budget  retention.Budget

@@ -53,7 +53,7 @@ func (s *Scratch) id(x id) []byte {
 // key is what is known about the data with a key.
 type key struct {
 	count   float64         // how many data have had the key
-	numbers moments.Moments // of at least the last memory numbers
+	numbers moments.Moments // the moments of at least the last memory numbers
 	odd     tail
 }
 

@@ -8,7 +8,7 @@ type incident struct {
 	began  float64 // the number of rows that the view had seen at the start; 0 if there is no incident
 	calm   float64 // the rows since the last high score
 	alarms float64 // the number of alarms raised
-	peak   float64 // its largest oddness
+	peak   float64 // the largest oddness in the incident
 }
 
 const (

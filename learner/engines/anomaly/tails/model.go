@@ -24,7 +24,7 @@ import (
 // series. Methods that change it need exclusive access; the others may be called concurrently.
 type Model struct {
 	series *table[series]
-	keys   *table[key]     // of numbers and strings; allData stands for all data that are no series
+	keys   *table[key]     // the keys of numbers and strings; allData stands for all data that are not points of series
 	values *table[float64] // how many data had a string value
 	sample sample
 	budget retention.Budget

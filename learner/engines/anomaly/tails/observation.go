@@ -35,7 +35,7 @@ type observation struct {
 	comparisons []comparison
 	progress    []progress
 	scheduled   []id // the keys of the numbers that belong to expected peaks
-	faulty      bool // whether it prolongs an incident, and so stays out of samples
+	faulty      bool // whether the datum prolongs an incident, and so stays out of samples
 }
 
 type number struct {
@@ -43,8 +43,8 @@ type number struct {
 	column      []byte // the key as text
 	value       float64
 	odd         oddness // oddness among the numbers under its key; set when the datum is scored as a row
-	established bool    // whether it is a point of an established series
-	withheld    bool    // whether its key has an incident, and so does not learn it
+	established bool    // whether the number is a point of an established series
+	withheld    bool    // whether the number is not learned, because its key has an incident
 }
 
 // category is a string of a datum.

@@ -117,7 +117,7 @@ func decades(x, unit float64) float64 {
 
 // sum merges three tails. The result is valid until the next call.
 func (s *Scratch) sum(of [3]*tail) tail {
-	if of[0].n+of[1].n == 0 { // as on a standalone server
+	if of[0].n+of[1].n == 0 { // the common and sent parts are empty, as on a standalone server
 		return *of[2]
 	}
 	s.bins = s.bins[:0]

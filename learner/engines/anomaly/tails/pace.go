@@ -14,7 +14,7 @@ type pace struct {
 const (
 	// gap is how many periods an interval must have to be an anomaly.
 	gap = 5
-	// skipped is the number of periods from which a point is not compared with the last one.
+	// After an interval of at least skipped periods, a point is not compared with the previous point.
 	skipped = 2.5
 	// Gaps are usual, as nights are, if usualGaps intervals were at least half as long, or a
 	// hundredth of all intervals were.

@@ -45,7 +45,7 @@ func restartsOf(p *shared.Parts[profile]) float64 {
 
 var noProfile profile
 
-// sinceRestart returns the parts of a profile, with empty ones for those from before its last restart.
+// sinceRestart returns the parts of a profile, with the parts from before its last restart replaced by empty ones.
 func sinceRestart(p *shared.Parts[profile]) (parts [3]*profile) {
 	last := restartsOf(p)
 	for i := range parts {
@@ -63,7 +63,7 @@ func tailsOf(p *shared.Parts[profile]) [3]*tail {
 }
 
 func numbersOf(p *shared.Parts[profile]) summary {
-	if p[0].count+p[1].count == 0 { // as on a standalone server
+	if p[0].count+p[1].count == 0 { // the common and sent parts are empty, as on a standalone server
 		return p[2].numbers
 	}
 	parts := sinceRestart(p)

@@ -10,8 +10,8 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engines/anomaly/tails/gaussian"
 )
 
-// relation is what is known about how the numbers of some rows depend on each other. It keeps a sample instead of sums, so that a
-// fit can leave out outliers and estimate missing numbers.
+// relation is what is known about how the numbers of a set of rows depend on each other. It keeps a
+// sample instead of sums, so that a fit can leave out outliers and estimate missing numbers.
 type relation struct {
 	count float64    // the total number of rows
 	rows  []*numeric // in the order of their priorities
@@ -138,8 +138,8 @@ func (r relation) refit() fit {
 	return f
 }
 
-// sharperTail returns the distances of a relation's rows from a new fit, if its tail has many far larger ones. These come from fits
-// that did not know a mode of operation yet, and would hide faults.
+// sharperTail returns the distances of a relation's rows from a new fit, if its tail has many far larger
+// ones. Those distances come from fits that did not know a mode of operation yet, and would hide faults.
 func (r relation) sharperTail(f fit, s *Scratch) (fresh tail, ok bool) {
 	const many = extreme / 2
 	inflated := func(beyond float64) bool { return r.odd.above(math.Log2(narrowing*beyond)) > many*float64(r.odd.n) }

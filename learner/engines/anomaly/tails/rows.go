@@ -65,7 +65,7 @@ func (m *Detector) scoreValues(o *observation, rows float64, s *Scratch) (score 
 			v.weigh(n.odd, tailsOf(p), s)
 			if v.extreme == 0 && m.incidents[n.key].began == 0 {
 				usual.include(v)
-				if o.threshold > 0 { // such a score is too low for a reason otherwise
+				if o.threshold > 0 { // without a lower threshold, this score is too low to give a reason
 					o.blame(n, outlier, discounted(v), b.center)
 				}
 				continue

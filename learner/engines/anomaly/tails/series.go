@@ -75,7 +75,7 @@ type levels struct {
 	seen                [hours]uint8 // the number of points in each hour, up to medium
 }
 
-// hours are those of a weekday and those of a day of the weekend.
+// hours is the number of hourly means: 24 for weekdays and 24 for weekends.
 const hours = 48
 
 func hourOf(t time.Time) int {

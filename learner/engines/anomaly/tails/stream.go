@@ -99,7 +99,7 @@ func (t *track) clone() *track {
 	return &c
 }
 
-// collect adds one of the first points. With the last of them, it learns those that are not
+// collect adds one of the first points. With the last of them, it learns the points that are not
 // glitches.
 func (s *stream) collect(x float64, hour int) {
 	t := s.track

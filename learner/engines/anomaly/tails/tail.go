@@ -69,7 +69,7 @@ func mergeTails(a, b tail) tail {
 type walk [3][]bin
 
 func (w *walk) next() (next bin, ok bool) {
-	if len(w[0])+len(w[1]) == 0 { // as on a standalone server
+	if len(w[0])+len(w[1]) == 0 { // the common and sent parts are empty, as on a standalone server
 		n := len(w[2])
 		if n == 0 {
 			return bin{}, false

@@ -28,7 +28,7 @@ func mergeWindows(a, b window) window {
 }
 
 func windowOf(p *shared.Parts[profile]) window {
-	if p[0].count+p[1].count == 0 { // as on a standalone server
+	if p[0].count+p[1].count == 0 { // the common and sent parts are empty, as on a standalone server
 		return p[2].window
 	}
 	return mergeWindows(mergeWindows(p[0].window, p[1].window), p[2].window)

@@ -25,7 +25,7 @@ const (
 
 // Member is a chosen vector.
 type Member struct {
-	Index  int // in the sample; it may be chosen several times
+	Index  int // the index in the sample; a vector may be chosen several times
 	Weight float64
 }
 
@@ -77,7 +77,7 @@ func (x *compression) bicriteria(base, size int) []int {
 	var rough []int
 	for m := base; len(left) > 1 && len(rough) < size; {
 		drawn := x.drawDistinct(left, m)
-		m = len(drawn) // it never grows back
+		m = len(drawn) // the number of draws never grows back
 		targets := make([]sparse.Normed, len(drawn))
 		for i, at := range drawn {
 			rough = append(rough, left[at].index)

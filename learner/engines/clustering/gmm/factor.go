@@ -18,8 +18,8 @@ func (f *factor) at(row, column int) int { return row*(row+1)/2 + column }
 // row returns row i up to the diagonal.
 func (f *factor) row(i int) []float64 { return f.cells[f.at(i, 0):][: i+1 : i+1] }
 
-// decompose replaces the matrix with its factors. Its eigenvalues must be at least
-// least. A matrix of NaN has such factors.
+// decompose replaces the matrix with its factors. The argument least is a lower bound on its
+// eigenvalues. A matrix of NaN can be decomposed, too.
 func (f *factor) decompose(least float64) {
 	f.logDeterminant = 0
 	n := 0

@@ -32,8 +32,8 @@ var ErrTooLarge = errors.New("too many different features for gmm")
 
 // GMM fits and stores a mixture.
 type GMM struct {
-	// Original makes the mixtures those of the original, which ignores some values
-	// and may start with equal components.
+	// Original reproduces the mixtures of the original, which ignores some values and may start
+	// with equal components.
 	Original bool
 
 	k      int
@@ -128,7 +128,7 @@ func (g *GMM) fit(vectors []vector, weights []float64) {
 		for c := range next {
 			next[c].finish()
 			if !g.Original && !next[c].valid() {
-				next[c].copy(&g.parts[c]) // it has lost its members
+				next[c].copy(&g.parts[c]) // the component has lost all its members
 			}
 			// NaN counts as no distance.
 			if d := next[c].distance(&g.parts[c]); d > moved {

@@ -24,7 +24,7 @@ func (s *Stream) Center(cluster int, v *fv.Vector) (texts []datum.Pair) {
 	v.Reset()
 	for i := range space.axes {
 		a := &space.axes[i]
-		if a.kind == word && a.rows == 1 && g.n > maxWords { // such as an id
+		if a.kind == word && a.rows == 1 && g.n > maxWords { // a word that occurs once, such as an id
 			continue
 		}
 		x, ok := g.coordinate(a)

@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// none is the label of a point that is too far from all centers to move one, and the index of what
-// does not exist.
+// none is the label of a point that is too far from all centers to move any. It also stands for a
+// missing index.
 const none = -1
 
 // group is the mean of a set of rows. Adding or removing one takes time only for its coordinates.

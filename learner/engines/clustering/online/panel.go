@@ -29,7 +29,7 @@ func (p *panel) blockOf(point int) []layers.Vec {
 
 // probe is a point relative to the origin of a panel, with reusable memory.
 type probe struct {
-	factors []float32 // its coordinates, and then the factor for the squared lengths
+	factors []float32 // the point's coordinates, and then the factor for the squared lengths
 	length2 float64   // reduced by the possible errors; -Inf if nothing can be said about the point
 }
 

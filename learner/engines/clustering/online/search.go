@@ -26,7 +26,7 @@ type solution struct {
 	labels []int
 	groups groups
 	costs  []float64 // the cost of each row
-	cost   float64   // their sum
+	cost   float64   // the sum of costs
 }
 
 // newProblem sets the limit a little above the largest distance from the origin, outliers aside, and

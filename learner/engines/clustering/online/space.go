@@ -178,7 +178,7 @@ func (s *space) find(name []byte, probably uint32) (uint32, bool) {
 	if number, ok := s.names.Find(name); ok {
 		return number, true
 	}
-	if unmarked, _, marked := fv.CutMark(name); marked { // as points from before format 10 have the word
+	if unmarked, _, marked := fv.CutMark(name); marked { // points from before format 10 have the word without its mark
 		return s.names.Find(unmarked)
 	}
 	return numbering.None, false

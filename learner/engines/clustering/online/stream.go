@@ -27,7 +27,7 @@ type Stream struct {
 type fit struct {
 	space   *space
 	points  int     // how many points, from the start of the sample, were clustered
-	slots   int     // the slots of those points
+	slots   int     // the slots that the clustered points occupy
 	limit   float64 // see problem.limit
 	typical float64 // the expected squared distance of a further point from its center
 }
@@ -130,7 +130,7 @@ func (s *Stream) problem(entries []entry) (*problem, []int) {
 	return newProblem(space, rows, s.config.K), labels
 }
 
-// adopt makes a solution for the first points of the sample the present one.
+// adopt makes a solution for the first points of the sample the current clustering.
 func (s *Stream) adopt(p *problem, labels []int) {
 	found := p.evaluate(labels)
 	s.fit = fit{space: p.space, points: len(labels), limit: p.limit, typical: math.Inf(1)}

@@ -142,7 +142,7 @@ type Locator struct {
 	keys   *Keys
 	like   Row
 	last   []uint32 // the keys located last
-	places []uint32 // the places of those keys
+	places []uint32 // the places of the keys in last
 }
 
 // Locator returns a locator for the current ranking. Rows with the same

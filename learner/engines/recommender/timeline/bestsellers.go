@@ -13,7 +13,7 @@ type bestsellers struct {
 	columns map[uint32]column
 }
 
-// column has an item's ratings by user. Those beyond its end are 0.
+// column has an item's ratings by user. Ratings beyond its end are 0.
 type column []layers.Vec
 
 // An item is a bestseller if at least 1/usersPerTaker of the users have it. It keeps its column down to half that share.

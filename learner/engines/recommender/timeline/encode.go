@@ -39,7 +39,7 @@ func ReadStored(d *mpack.Decoder) *Stored {
 	return s
 }
 
-// AppendHistory appends that of a user:
+// AppendHistory appends the history of a user:
 //
 //	[latest, events, arrival, secondhand, withdrawn, [[source, offset]…], [[item, time, count]…]]
 //

@@ -17,8 +17,8 @@ type Event struct {
 	Source string // the partition of a topic that has delivered the event, or ""
 	Offset uint64 // the offset of the event's record in that partition
 
-	Arrival int64 // in a cluster, when this server first received it, in Unix nanoseconds
-	Fresh   bool  // whether it counts, whatever the arrival of the user's last event is; see ArrivedInFuture
+	Arrival int64 // in a cluster, when this server first received the event, in Unix nanoseconds
+	Fresh   bool  // whether the event counts regardless of when the user's last event arrived; see ArrivedInFuture
 
 	// The following fields describe the user's original data on this server after the event.
 	Owned     bool // whether the original data are the whole row

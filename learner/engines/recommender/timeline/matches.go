@@ -8,7 +8,7 @@ import (
 
 // match is a neighbor with a positive similarity.
 type match struct {
-	index      int // in Search.neighbors
+	index      int // the index in Search.neighbors
 	similarity float64
 }
 

@@ -14,7 +14,7 @@ type order struct {
 	// The decayed sum and number of the results of driftOf.
 	drift, driftTests float64
 
-	returns float64 // the moving share of the events whose user had been away
+	returns float64 // the moving share of events whose user came back after an absence
 }
 
 const (

@@ -11,7 +11,7 @@ import (
 // List has the codes of rows 0 to n-1, relative to the origin. A search compares all of them, which takes a few nanoseconds
 // each. Unlike an Index, a list has no centers to find, so it is cheap enough to be computed from the rows instead of stored.
 type List struct {
-	halves, others []half // as in a cell
+	halves, others []half // the two halves of each row's code, as in a cell
 	lengths        []float32
 }
 

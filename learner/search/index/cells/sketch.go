@@ -84,8 +84,8 @@ func transform8(dst, src *Sketch) {
 	}
 }
 
-// code contains a bit for each number of a sketch: whether it is less than that
-// of the center of its cell.
+// code contains a bit for each number of a sketch: whether it is less than the corresponding number
+// of its cell's center.
 type code [words]uint64
 
 // compare returns the code of a sketch and its distance from the center.

@@ -10,8 +10,8 @@ import (
 // search is reusable memory for one search.
 type search struct {
 	record []uint64  // the query's record
-	base   []int32   // its bins, by hash function
-	rest   []float32 // its distance from the lower boundary of each bin
+	base   []int32   // the query's bins, by hash function
+	rest   []float32 // the query's distance from the lower boundary of each bin
 	probes probes
 
 	marks   []uint32 // by row, the epoch in which it was last found

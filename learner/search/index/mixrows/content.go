@@ -14,7 +14,7 @@ type Content struct {
 	ids     rowids.List
 	records []uint64 // Shape.Width words per row
 	states  []uint8
-	serials []uint64 // if Shape.Serial is set
+	serials []uint64 // only kept if Shape.Serial is set
 	serial  uint64   // the last serial number assigned
 
 	// hidden contains the common records of rows that exist and are in the

@@ -7,10 +7,10 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// Pack appends [[vector…], [center…], [cell…]]: the vectors as in messages, the centers
-// of the cells as raws of little-endian float32 numbers, and the cell of each row,
-// which is the number of cells for those in the inverted index. This way, nothing has to
-// be searched to load a model.
+// Pack appends [[vector…], [center…], [cell…]]: the vectors as in messages, the centers of the
+// cells as raws of little-endian float32 numbers, and the cell of each row, where rows in the
+// inverted index have the number of cells instead. This way, nothing has to be searched to load a
+// model.
 func (c *Column) Pack(b []byte) []byte {
 	b = mpack.AppendArrayHeader(b, 3)
 	b = mpack.AppendArrayHeader(b, c.Len())

@@ -117,7 +117,7 @@ func (x *Index) move(number uint32) {
 // overlap measures how many features rows have in common.
 type overlap struct {
 	rows         []uint32 // by feature: how many rows have it
-	sum, squares float64  // the sum of those counts, and of their squares
+	sum, squares float64  // the sum of the counts in rows, and of their squares
 	low          bool
 }
 

@@ -39,7 +39,7 @@ type decoder struct {
 	exact exact
 }
 
-// read reads what append wrote. kinds are those of all features that it may have.
+// read reads what append wrote. kinds has the kind of each feature that the vector may have.
 func (r *decoder) read(d *mpack.Decoder, kinds []kind) (v vector) {
 	d.ArrayOf(4)
 	v.block.grid = grid{d.Float64(), d.Float64()}

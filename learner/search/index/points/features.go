@@ -51,7 +51,7 @@ type features struct {
 	marked map[string]uint32    // the words with a mark, by their names without it
 	list   []feature
 	values int // the number of values in all rows
-	plain  int // how many of those values belong to plain features
+	plain  int // the number of values of plain features in all rows
 	byKey  []keyCount
 }
 
@@ -60,7 +60,7 @@ type keyCount struct{ all, plain int }
 
 type feature struct {
 	kind  kind
-	keyed bool    // whether it is a word or an element of a vector
+	keyed bool    // whether the feature is a word or an element of a vector
 	key   uint32  // the number of its key, if it is keyed
 	rows  int     // how many have the feature
 	first float64 // for a standardized number: its value when no other row had it

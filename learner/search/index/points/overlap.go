@@ -10,7 +10,7 @@ import (
 // Overlapping appends all rows whose cosine with a vector is above 0, in any order. It is for a column
 // of cosines whose features are all plain, and a vector in which none repeats.
 func (c *Column) Overlapping(dst []topk.Match, v *fv.Vector) []topk.Match {
-	const noise = 1e-7 // in the cosine of rows whose products cancel out
+	const noise = 1e-7 // the rounding noise in the cosine of rows whose products cancel out
 	s := c.newSearch()
 	defer c.searches.Put(s)
 	if x := c.index; x != nil && x.inverted {

@@ -159,7 +159,7 @@ func (p *postings) multiply(q *point, to *products) {
 					touched = append(touched, e.slot)
 				}
 				if sum += x * float64(e.value); sum == 0 {
-					sum = math.SmallestNonzeroFloat64 // so that it is not added to touched again
+					sum = math.SmallestNonzeroFloat64 // so that the slot is not added to touched again
 				}
 				sums[e.slot] = sum
 			}

@@ -122,8 +122,7 @@ func (b *builder) round(v vector) (rounded vector, lossy bool) {
 	return rounded, lossy
 }
 
-// renumber returns a vector with other numbers of features, which are those of t. It does not
-// round values again.
+// renumber returns a vector whose features have their numbers in t. It does not round values again.
 func (b *builder) renumber(v *vector, t *features, number func(feature uint32) uint32) vector {
 	b.reset()
 	for f, code := range v.block.all {

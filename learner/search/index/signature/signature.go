@@ -20,9 +20,9 @@ import (
 // sets the fields by which it compares rows. Its memory is reused.
 type Query struct {
 	Vector *fv.Vector // the vector itself
-	Words  []uint64   // its signature
-	Norm   float64    // its Euclidean norm
-	Bins   []float32  // its projections in units of a hash table's bins
+	Words  []uint64   // the vector's signature
+	Norm   float64    // the vector's Euclidean norm
+	Bins   []float32  // the vector's projections in units of a hash table's bins
 }
 
 // Words returns the number of 64-bit words in a signature of n bits.

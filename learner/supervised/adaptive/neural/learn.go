@@ -90,7 +90,7 @@ func (n *Network) train(p *pass) {
 
 // step makes one step of gradient descent with an example.
 func (n *Network) step(p *pass, x *example) {
-	if x.values == nil { // its label was deleted
+	if x.values == nil { // the example's label was deleted
 		return
 	}
 	n.ring.signals(&p.signals, x)

@@ -6,9 +6,9 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// A diff has the format of a model, with weights only if the server has changed them. The result of a
-// MIX replaces the weights of every server. A server then learns those of its rows again that the result
-// lacks, so each row counts once.
+// A diff has the format of a model, with weights only if the server has changed them. The result of
+// a MIX replaces the weights of every server. A server then learns the rows that the result lacks
+// again, so each row counts once.
 
 var (
 	_ engine.Mixable  = (*Network)(nil)
@@ -51,8 +51,8 @@ func (n *Network) Diff(b []byte) []byte {
 	return diff.append(b)
 }
 
-// An average of networks has made the progress of one server, not that of all. When rows stop coming after
-// they have added much to the model, the servers catch up in some more rounds, each with replays of their rings.
+// An average of networks has made only one server's progress. When rows stop coming after they have added
+// much to the model, the servers catch up in a few more rounds, in which they replay their rings.
 const (
 	settlingRounds = 3
 	settlingShare  = 16  // settling needs new rows of at least 1/settlingShare of all rows

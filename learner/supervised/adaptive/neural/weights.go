@@ -29,7 +29,7 @@ type output struct {
 
 // weights are a network's weights. The zero value has none yet.
 type weights struct {
-	slots   *[slots]*row // nil for those that are not used
+	slots   *[slots]*row // nil for unused slots
 	used    []uint32
 	outputs []*output // in the order of their labels
 }

@@ -7,8 +7,8 @@ import (
 )
 
 // The result of a MIX is added to the weights that all servers had after the previous MIX, and replaces those of every
-// server. A server then learns those of its rows again that the result lacks, so each row counts once. A server whose
-// diff is the whole result keeps its weights instead, because they already are that result plus those rows.
+// server. A server then learns the rows that the result lacks again, so each row counts once. A server whose diff is
+// the whole result keeps its weights instead, because they already are that result plus those rows.
 
 // progress counts the rows that have arrived, and those that the weights have learned.
 type progress struct{ seen, trained float64 }
@@ -66,8 +66,8 @@ func (n *Network) HeldBack() bool {
 	return n.lacksWeights || n.own.seen == 0 && n.own.trained > 0
 }
 
-// An average of networks has made the progress of one server, not that of all. When rows stop coming after
-// they have added much to the model, the servers catch up in some more rounds, each with replays of their rings.
+// An average of networks has made only one server's progress. When rows stop coming after they have added
+// much to the model, the servers catch up in a few more rounds, in which they replay their rings.
 const (
 	settlingRounds = 3
 	settlingShare  = 16  // settling needs new rows of at least 1/settlingShare of all rows

@@ -20,9 +20,9 @@ type sample struct {
 
 // The numbers of a group's examples that a block needs.
 const (
-	fewest = 8   // for any comparison
-	enough = 32  // to show that the delays are equal, if their lags vary little
-	plenty = 256 // to show that the delays are equal, however the lags vary
+	fewest = 8   // the examples needed for any comparison
+	enough = 32  // the examples needed to show equal delays, if the lags vary little
+	plenty = 256 // the examples needed to show equal delays, however the lags vary
 
 	// patience is the number of all examples after which a block no longer waits for a rare group.
 	patience = 1 << 14
@@ -74,7 +74,7 @@ func (b *block) scarcest() float64 {
 // judgeBlock ends the block if it is conclusive. It is called after each example of a group, but checks only now and then.
 func (d *Detector) judgeBlock(group int) Verdict {
 	const (
-		significant   = 4.5 // in standard errors
+		significant   = 4.5 // the smallest significant difference, in standard errors
 		insignificant = 2
 		hour          = 3600
 	)

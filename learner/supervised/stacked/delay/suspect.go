@@ -9,7 +9,7 @@ type suspect struct {
 	quickTime float64 // the mean time of the quick group in that block
 
 	advances    float64 // the number of consecutive latest blocks in which time has advanced
-	quickBefore float64 // quickTime before those blocks
+	quickBefore float64 // quickTime before the blocks that advances counts
 	strikes     float64 // the number of advances since the slow group has last passed the quick one's dates
 }
 

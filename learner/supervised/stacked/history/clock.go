@@ -5,7 +5,7 @@ package history
 // All times in a history are those of this clock when an example arrived, not the example's own. So a feature does not depend on
 // how late labels are, and is the same for a query as for an example.
 type clock struct {
-	now float64 // in seconds
+	now float64 // the current time, in seconds
 
 	recent  [2]float64 // the times of the last two examples
 	timed   float64    // the number of examples that had a time

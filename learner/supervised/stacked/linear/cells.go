@@ -6,8 +6,8 @@ import "math"
 // would halve what each has learned. So the sum of a cell's steps is divided only by about the number of servers that have
 // changed it noticeably, which is (Σ|step|)² / Σstep².
 
-// furthestMean limits the result for a cell, as a multiple of the mean of those servers. From 2 on, frequent features
-// would diverge.
+// furthestMean limits the result for a cell, as a multiple of the mean of the servers that have
+// changed it. From 2 on, frequent features would diverge.
 const furthestMean = 1.7
 
 // cellFactor returns the factor for the sum of a cell's steps, from the sums of their absolute values and of their squares.

@@ -19,7 +19,7 @@ type Fold struct {
 // folded is what a fold knows about a feature besides its sum, for each table.
 type folded struct {
 	shares [2]float32 // the sum of all servers' shares
-	starts [2]float32 // from the first diff that has the feature
+	starts [2]float32 // see Starts; taken from the first diff that has the feature
 }
 
 // single is a diff with one label, and the fold's number for that label.

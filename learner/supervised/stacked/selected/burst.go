@@ -197,7 +197,7 @@ func (d *Detector) extend(r Row) {
 		return
 	}
 	d.switches++
-	if r.Prompt { // such rows are more likely to be the traffic than an import
+	if r.Prompt { // prompt rows are more likely to be live traffic than an import
 		d.switches++
 	}
 	if d.switches < lastingSwitches {

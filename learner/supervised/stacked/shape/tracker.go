@@ -199,7 +199,7 @@ func (t *Tracker) breached() bool {
 
 // stretched reports whether a target is far from the mean, and the sample has enough like it to change its scale.
 func (t *Tracker) stretched(x float64) bool {
-	const far = 5 // in standard deviations
+	const far = 5 // the distance from the mean that counts as far, in standard deviations
 	if !t.Targets || math.Abs(t.Raw.Score(x)) < far {
 		return false
 	}
