@@ -15,7 +15,7 @@ import (
 //	[id, last change, properties, [[id, last change, properties, target]…]]
 //
 // A server can have edges of a node but not the node itself, if the servers of the
-// node were away when the edges were created. Its properties are nil then.
+// node were down when the edges were created. Its properties are nil then.
 type nodeCopy struct {
 	id, changed uint64
 	missing     bool // whether the server has only its edges

@@ -192,7 +192,7 @@ func (k kind) handler(on bool, e reporter) engine.Handler {
 		call.Acquire()
 		r := e.report()
 		r.extended = optional.Wanted(call.Args, 0)
-		if r.thresholds != nil && optional.WantsAveragePrecision(call.Args) { // with many labels, average precisions take longer than the rest
+		if r.thresholds != nil && optional.WantsAveragePrecision(call.Args) { // slow to compute with many labels
 			r.precisions = r.thresholds.AveragePrecisions()
 		}
 		call.Out = e.respond(call.Out, call.Args, k.append(nil, r), e.appendLatest)

@@ -86,7 +86,7 @@ type Index struct {
 	originals    *rowstore.Store
 	unlearner    unlearner.Unlearner // nil for none
 	env          engine.Env
-	keys         engine.Keys       // the keys that this server owns; during a replay, those that it owned when the change was made
+	keys         engine.Keys       // the keys that this server owns; during a replay, those it owned at the time of the change
 	stamps       *stamps.Corrector // nil unless the server is in a cluster
 
 	// nearestTo ranks rows by the stored data of a row. If it is nil, the

@@ -85,7 +85,7 @@ func (a *arrivals) arrive(e *ensemble, r *rehearsal, x *example, s *Scratch, cla
 	// vectors.
 	hasVectors := len(x.Elements) > 0
 	x.inLesson = inBurst && row.New() && !(hasVectors && r.warmUp > 0)
-	firstOfLabel := row.Count == 1 // a label's first row shows no burst yet, but would already change the labels of synthetic rows
+	firstOfLabel := row.Count == 1 // a label's first row shows no burst yet, but would change the labels of synthetic rows
 	if (x.inLesson || firstOfLabel) && !hasVectors {
 		r.restock(e, x.random)
 	}

@@ -46,7 +46,7 @@ type column struct {
 	tally           // includes what the server has learned since the last MIX
 	extent
 	features [numericFeatures]uint32 // caches the features of its numbers; 0 if one has not been looked up
-	past     bool                    // whether the column's numbers are derived from the history of ids, rather than read from a datum
+	past     bool                    // whether the column's numbers come from the history of ids, not from a datum
 	counting bool                    // whether the column's numbers are counts in the history of ids
 	reported bool                    // whether the dropping of its values has been logged
 
@@ -324,7 +324,7 @@ func (t *catalog) appendList(b []byte, declarations rows.Declarations) []byte {
 				kind = d.Kind
 			}
 			kind = cmp.Or(kind, d.Kind)
-		} else if c.tally[dataAt] > 0 && declarations.Ignores(key) { // the column was learned before its array or object was declared
+		} else if c.tally[dataAt] > 0 && declarations.Ignores(key) { // learned before its array or object was declared
 			kind = cell.Ignored
 		}
 		numeric := kind == cell.Number || kind == cell.Time

@@ -284,7 +284,7 @@ func (m *Model) admit(other *labels) []int {
 		if !admitted(name) {
 			return -1
 		}
-		if slices.Contains(m.deleted, string(name)) && m.Find(name) < 0 { // the label was deleted after the diff, and not added again
+		if slices.Contains(m.deleted, string(name)) && m.Find(name) < 0 { // deleted after the diff, and not added again
 			return -1
 		}
 		place := m.AddLabel(name)

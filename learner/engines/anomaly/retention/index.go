@@ -1,7 +1,7 @@
 // Package retention decides which ids a bounded table keeps.
 //
 // Evicting the least recently updated id loses everything once the ids arrive in turns and outnumber the table: the
-// victim is always the next to arrive. Growing up to the memory limit instead would fill that with ids that never
+// victim is always the next to arrive. Growing up to the memory limit instead would fill the memory with ids that never
 // return. So an [Index] has a usual size, and grows beyond it only for ids that have proved to recur:
 //
 //   - A new id is on probation. Such ids replace each other, least recently updated first.

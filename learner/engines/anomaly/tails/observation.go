@@ -53,7 +53,7 @@ type category struct {
 	column, text []byte  // the key and the string as text
 	pattern      bool    // whether the ids identify the pattern of the text
 	count, of    float64 // how many earlier strings under the key were equal, and how many there were
-	identifier   bool    // whether it is excluded from comparison: most strings under the key were new, like request ids, or its text or pattern is compared instead
+	identifier   bool    // not compared: its key mostly has new strings, like ids, or its text or pattern is compared instead
 }
 
 // recurring is how often a string must have occurred to name a series.

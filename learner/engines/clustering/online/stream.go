@@ -121,7 +121,7 @@ func (s *Stream) revise() {
 
 // problem returns the problem of clustering points, and their present labels.
 func (s *Stream) problem(entries []entry) (*problem, []int) {
-	const maxCoordinates, minFeatures = 1 << 20, 1 << 12 // the most coordinates of all centers, and the fewest features of one center
+	const maxCoordinates, minFeatures = 1 << 20, 1 << 12 // limits for all centers together, and for one center
 	space, rows := newSpace(entries, max(maxCoordinates/s.config.K, minFeatures))
 	labels := make([]int, len(entries))
 	for i, e := range entries {

@@ -31,7 +31,7 @@ func (w *Writer) Append(b []byte, row int) []byte {
 		if w.numbers[f] == 0 {
 			w.names = append(w.names, f)
 			k, _ := fv.KindByFirstDollar([]byte(all.names.Name(f)))
-			if k == word && all.list[f].kind == standard { // the message has one layout for both kinds, but only a number keeps the value 0
+			if k == word && all.list[f].kind == standard { // same layout as a word, but a number keeps the value 0
 				k = standard
 			}
 			w.message.list = append(w.message.list, feature{kind: k})

@@ -34,7 +34,7 @@ func (m *Models) Bytes() int {
 
 // fixedBytes returns the memory of a feature without its name and its cells.
 func (m *Models) fixedBytes() int {
-	const indexBytes, rowBytes, spanBytes = 48, 16, 24 // indexBytes covers two slots, the hash, the end, the place and the faded count
+	const indexBytes, rowBytes, spanBytes = 48, 16, 24 // indexBytes covers two slots, hash, end, place and faded count
 	if m.wide() {
 		return indexBytes + rowBytes + spanBytes
 	}
