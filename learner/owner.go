@@ -35,7 +35,7 @@ func (s *Server) newHandover() *handover.Handover {
 	return handover.New(handover.Server{
 		Member: c.member, Life: s.life, Copies: copies, Doubles: doubles,
 		Releases: s.service.Type == "graph" || s.service.Doubles(), Conditional: s.model.methodNeedsOwnerWithAllData,
-		Compare: s.repair.fetchMissingDataFromPeers, Empty: s.model.isEngineKnownEmpty, Epoch: func() uint64 { return s.model.replica.Current().Epoch },
+		Reconcile: s.repair.fetchMissingDataFromPeers, Empty: s.model.isEngineKnownEmpty, Epoch: func() uint64 { return s.model.replica.Current().Epoch },
 		Call: c.call, Probe: c.callOnProbeConnection, Ready: func() { c.membership.Status.Report(membership.Collected) }, Log: s.log,
 	})
 }

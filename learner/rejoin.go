@@ -30,9 +30,9 @@ type repairer struct {
 	secondCopies partialCopyDetector
 }
 
-// mustCompareDataOnRejoin reports whether the server must compare its data with other servers' before it answers.
-func (r *repairer) mustCompareDataOnRejoin() bool {
-	return r.model.replica.Rejoin.Compare != nil && (r.model.durable != nil || r.mustFetchRowsFromPeers())
+// needsAntiEntropy reports whether the server must compare its data with other servers' before it answers.
+func (r *repairer) needsAntiEntropy() bool {
+	return r.model.replica.Rejoin.Rejoiner != nil && (r.model.durable != nil || r.mustFetchRowsFromPeers())
 }
 
 // mustFetchRowsFromPeers reports whether a new server must fetch its rows from the other servers by anti-entropy. That is
@@ -66,7 +66,7 @@ const (
 // It only logs a failure: servers that cannot be reached compare their data when they rejoin.
 func (r *repairer) reconcileWithOwners(ctx context.Context) error {
 	for attempt := 1; ; attempt++ {
-		err := r.tryCompareWithOwners(ctx)
+		err := r.tryAntiEntropy(ctx)
 		if err == nil || ctx.Err() != nil {
 			return ctx.Err()
 		}
@@ -80,20 +80,20 @@ func (r *repairer) reconcileWithOwners(ctx context.Context) error {
 	}
 }
 
-// recompareDelays says how long after rejoining a server compares its data with other servers again. That is necessary
+// antiEntropyDelays says how long after rejoining a server compares its data with other servers again. That is necessary
 // because proxies leave it out of updates for a few more seconds, until they notice that it is back.
-var recompareDelays = []time.Duration{2 * time.Second, 10 * time.Second, time.Minute}
+var antiEntropyDelays = []time.Duration{2 * time.Second, 10 * time.Second, time.Minute}
 
-// startAntiEntropy reconciles the server's data with other owners again after each of recompareDelays, and starts over
+// startAntiEntropy reconciles the server's data with other owners again after each of antiEntropyDelays, and starts over
 // whenever the copies may have diverged. It ends when stop is called, or once the manifest has a ring, because the
 // handover then does this work.
 func (r *repairer) startAntiEntropy(ctx context.Context) (stop func()) {
 	return wait.Go(ctx, func(ctx context.Context) {
 		sessions := r.cluster.coordinator.SessionChanges(ctx)
 		for ctx.Err() == nil {
-			returned, session := time.Now(), r.cluster.coordinator.Session().ID
-			for _, pause := range recompareDelays {
-				if !wait.Sleep(ctx, time.Until(returned.Add(pause))) || r.cluster.handover.Placement() != nil || r.reconcileWithOwners(ctx) != nil {
+			rejoined, session := time.Now(), r.cluster.coordinator.Session().ID
+			for _, pause := range antiEntropyDelays {
+				if !wait.Sleep(ctx, time.Until(rejoined.Add(pause))) || r.cluster.handover.Placement() != nil || r.reconcileWithOwners(ctx) != nil {
 					return
 				}
 			}
@@ -118,15 +118,15 @@ func (r *repairer) awaitPossibleDataDivergence(ctx context.Context, session stri
 	}
 }
 
-// tryCompareWithOwners makes one attempt to reconcile the server's data with the copies on other servers. While the
+// tryAntiEntropy makes one attempt to reconcile the server's data with the copies on other servers. While the
 // manifest's ring is being created, both the handover and startAntiEntropy may call it at the same time.
-func (r *repairer) tryCompareWithOwners(ctx context.Context) error {
+func (r *repairer) tryAntiEntropy(ctx context.Context) error {
 	if err := r.antiEntropyLock.LockContext(ctx); err != nil {
 		return err
 	}
 	defer r.antiEntropyLock.Unlock()
 	r.correctFutureTimestamps(ctx)
-	return r.runHandlerAsInternalCall(ctx, r.model.replica.Rejoin.Compare.Rejoin)
+	return r.runHandlerAsInternalCall(ctx, r.model.replica.Rejoin.Rejoiner.Rejoin)
 }
 
 // fetchMissingDataFromPeers fetches the data that this server lacks from the other servers, and returns once they are on
@@ -134,8 +134,8 @@ func (r *repairer) tryCompareWithOwners(ctx context.Context) error {
 func (r *repairer) fetchMissingDataFromPeers(ctx context.Context) error {
 	// An engine that cannot compare its data with those of other servers gets all its data through MIX, so there is
 	// nothing to fetch.
-	if r.model.replica.Rejoin.Compare != nil {
-		if err := r.tryCompareWithOwners(ctx); err != nil {
+	if r.model.replica.Rejoin.Rejoiner != nil {
+		if err := r.tryAntiEntropy(ctx); err != nil {
 			return err
 		}
 	}

@@ -143,7 +143,7 @@ func (r *runner) startInCluster(ctx context.Context) error {
 	if c.handover != nil {
 		c.stopHandover = c.handover.Start()
 	}
-	if r.repair.mustCompareDataOnRejoin() {
+	if r.repair.needsAntiEntropy() {
 		r.stopFuncs = append(r.stopFuncs, r.repair.startAntiEntropy(ctx))
 	}
 	return nil
@@ -174,7 +174,7 @@ func (r *runner) syncEpochAndRegister(ctx context.Context) error {
 	if err := c.membership.Protocol.Enter(ctx); err != nil {
 		return err
 	}
-	if r.repair.mustCompareDataOnRejoin() {
+	if r.repair.needsAntiEntropy() {
 		if err := r.repair.adoptClusterEpoch(ctx); err != nil {
 			return err
 		}
@@ -198,7 +198,7 @@ func (r *runner) syncEpochAndRegister(ctx context.Context) error {
 		r.stopWatchdog = c.watchdog.Start(c.view)
 	}
 	r.unshared.Announce(ctx)
-	if r.repair.mustCompareDataOnRejoin() {
+	if r.repair.needsAntiEntropy() {
 		if err := r.repair.reconcileWithOwners(ctx); err != nil {
 			return err
 		}

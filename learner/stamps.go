@@ -27,7 +27,7 @@ const (
 // timestampCorrector returns the corrector of the timestamps of the engine's changes, or nil if the engine has none or
 // the server is standalone.
 func (r *repairer) timestampCorrector() engine.StampCorrector {
-	if holder, ok := r.model.replica.Rejoin.Compare.(engine.Stamped); ok && r.cluster != nil {
+	if holder, ok := r.model.replica.Rejoin.Rejoiner.(engine.Stamped); ok && r.cluster != nil {
 		return holder.Stamps()
 	}
 	return nil

@@ -21,14 +21,14 @@ func (s *Server) setUpWatchdog() {
 		return
 	}
 
-	returning := func() {
+	rejoining := func() {
 		c.justRejoined.Store(true)
 		if c.handover != nil {
 			c.handover.Missed()
 		}
 	}
 	c.watchdog = watchdog.New(watchdog.Server{
-		Member: c.member, Coordinator: c.coordinator, Rejoining: returning, Log: s.log,
+		Member: c.member, Coordinator: c.coordinator, Rejoining: rejoining, Log: s.log,
 		Client: rpc.ClientOptions{Dial: c.Dial, TLS: c.Access.Certs.Client}, Contents: s.model.dataSummaryForWatchdog,
 	})
 	c.watchdog.Handle(s.rpcServer)

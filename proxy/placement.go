@@ -97,7 +97,7 @@ func (p *Proxy) fetchPlacement(ctx context.Context, server *backend) (*manifest.
 // the updates that it missed before it rejoined, so no later update may skip it.
 func (c *cluster) adoptPlacement(previous, next *manifest.Placement) {
 	for id, progress := range next.Ring.Progress {
-		if previous == nil || previous.Cluster != next.Cluster || progress.Returned > previous.Ring.Version {
+		if previous == nil || previous.Cluster != next.Cluster || progress.Rejoined > previous.Ring.Version {
 			b := c.p.backends.get(next.Identity(id))
 			b.reportedMisses.Store(b.missedUpdates.Load())
 			c.p.backends.markServerHealthy(b, true)

@@ -182,15 +182,10 @@ func savedLayout(c Cluster, parts []Part) manifest.Layout {
 	return byAddress(servers)
 }
 
-// partial is an engine that knows from MIX how many rows or values its whole cluster had.
-type partial interface {
-	Coverage() (stored, total int)
-}
-
 // incompleteness returns why e, which has the data of parts, may lack the data of further servers, or "".
 func incompleteness(e engine.Engine, parts []Part) string {
 	const remedy = "name the files of all its servers"
-	if p, ok := e.(partial); ok {
+	if p, ok := e.(engine.Coverer); ok {
 		if stored, total := p.Coverage(); stored < total {
 			return fmt.Sprintf("this is only a part of a cluster's model, with the data of %d of its %d entries: %s", stored, total, remedy)
 		}

@@ -32,7 +32,7 @@ func storedIn(t *testing.T, c Cluster, models ...model) int {
 		t.Fatal(err)
 	}
 
-	stored, _ := e.Engine.(partial).Coverage()
+	stored, _ := e.Engine.(engine.Coverer).Coverage()
 	return stored
 }
 

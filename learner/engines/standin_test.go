@@ -39,12 +39,12 @@ func TestLateRemovalsSpareLaterUpdates(t *testing.T) {
 					return result
 				}
 			}
-			returning, callReturning := build("a", true)
+			rejoining, callReturning := build("a", true)
 			holder, callHolder := build("b", owner)
 			share := func(from engine.Engine) {
 				for i, m := range from.Mixables() {
 					diff := m.Diff(nil)
-					for _, to := range []engine.Engine{returning, holder} {
+					for _, to := range []engine.Engine{rejoining, holder} {
 						r := mpack.NewReader(diff)
 						if ok, err := to.Mixables()[i].Put(&r); !ok {
 							t.Fatal(err)
@@ -55,7 +55,7 @@ func TestLateRemovalsSpareLaterUpdates(t *testing.T) {
 			callHolder("update_row", "row", datum("later", 1))
 			share(holder)
 			callReturning("clear_row", "row")
-			share(returning)
+			share(rejoining)
 			listed, copied := callHolder("list_rows_here", int64(0), int64(0), int64(1)), callHolder("get_rows_here", list{"row"})
 			if !bytes.Contains(listed, []byte("row")) || !bytes.Contains(copied, []byte("later")) {
 				t.Errorf("%s, owner %t: it lists %q and has %q", method, owner, listed, copied)

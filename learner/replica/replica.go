@@ -29,9 +29,9 @@ type Replica struct {
 // Rejoin is how an engine gets back its own data after it has adopted another server's model.
 // With the zero value, its journal is replayed.
 type Rejoin struct {
-	Keeps   bool            // adoption takes only a part of the other model, and keeps the engine's own data
-	Owner   engine.Owner    // saves and restores the data of which this server is an owner; may be nil
-	Compare engine.Rejoiner // repairs owned data from other servers; may be nil
+	Keeps    bool            // adoption takes only a part of the other model, and keeps the engine's own data
+	Owner    engine.Owner    // saves and restores the data of which this server is an owner; may be nil
+	Rejoiner engine.Rejoiner // repairs owned data from other servers; may be nil
 }
 
 // New returns a replica of the engine e. Several replicas may share the same engine, lock and version.
@@ -41,7 +41,7 @@ func New(e engine.Engine, lock *sync.RWMutex, version *changes.ModelVersion) *Re
 	r := &Replica{RWMutex: lock, Engine: e, stored: stored, version: version, handlers: sync.OnceValue(func() map[string]engine.Handler { return e.Handlers() })}
 	_, r.Rejoin.Keeps = e.(engine.Keeper)
 	r.Rejoin.Owner, _ = e.(engine.Owner)
-	r.Rejoin.Compare, _ = e.(engine.Rejoiner)
+	r.Rejoin.Rejoiner, _ = e.(engine.Rejoiner)
 	return r
 }
 

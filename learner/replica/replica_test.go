@@ -240,7 +240,7 @@ func (owner) Rejoin(*engine.Call) error { return nil }
 
 // The optional methods of an engine decide how it gets its data back, even if it is wrapped.
 func TestRejoin(t *testing.T) {
-	if got := newReplica(positioned.Wrap(owner{})).Rejoin; got != (Rejoin{Keeps: true, Compare: owner{}}) {
+	if got := newReplica(positioned.Wrap(owner{})).Rejoin; got != (Rejoin{Keeps: true, Rejoiner: owner{}}) {
 		t.Errorf("for an owner: %+v", got)
 	}
 	if got := newReplica(minimal{}).Rejoin; got != (Rejoin{}) {

@@ -31,7 +31,6 @@ const (
 	accessPath       = coord.Root + "/access"
 	certificatesPath = cert.CertificatesPath // holds an issued.Certificate for each name
 	invitationsPath  = cert.InvitationsPath
-	authoritiesPath  = accessPath + "/authorities"    // agents that have the authority's key
 	revokedPath      = issued.RevokedPath             // names of removed nodes
 	tokensPath       = accessPath + "/tokens"         // holds a line of cert.TokensFile for each token name
 	removedPath      = accessPath + "/removed_tokens" // holds the hashes of removed tokens
@@ -93,7 +92,7 @@ func connect(certs *cert.Folder, from net.IP, addr string) *rpc.Client {
 // callAuthority calls a method of an agent that has the authority's key, and returns the
 // result. If one does not answer, it calls the next.
 func callAuthority(ctx context.Context, c coord.Coordinator, certs *cert.Folder, from net.IP, method string, params []byte) ([]byte, error) {
-	agents, err := coord.FetchNodes(ctx, c, authoritiesPath)
+	agents, err := coord.FetchNodes(ctx, c, cert.AuthoritiesPath)
 	if err != nil {
 		return nil, err
 	}

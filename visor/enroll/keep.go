@@ -134,7 +134,7 @@ func (s *Service) followMembers(ctx context.Context, c coord.Coordinator, presen
 // does not any more.
 func (s *Service) keepKey(ctx context.Context, c coord.Coordinator, members members, presence *coord.Presence) error {
 	path := filepath.Join(s.Certs.Dir(), cert.AuthorityKeyFile)
-	own := authoritiesPath + "/" + s.Self.String()
+	own := cert.AuthoritiesPath + "/" + s.Self.String()
 	_, err := os.Stat(path)
 	has := err == nil
 	switch {
@@ -146,7 +146,7 @@ func (s *Service) keepKey(ctx context.Context, c coord.Coordinator, members memb
 		}
 		presence.Keep(own, nil)
 	case has:
-		agents, err := coord.FetchNodes(ctx, c, authoritiesPath)
+		agents, err := coord.FetchNodes(ctx, c, cert.AuthoritiesPath)
 		if err != nil {
 			return err
 		}

@@ -197,7 +197,7 @@ func TestRun(t *testing.T) {
 	}
 	poll.Until(t, "the name is in the file", func() bool { return file(cert.RevokedFile) == own })
 	poll.Until(t, "others find the authority", func() bool {
-		_, err := o.c.Get(t.Context(), authoritiesPath+"/"+o.Self.String())
+		_, err := o.c.Get(t.Context(), cert.AuthoritiesPath+"/"+o.Self.String())
 		return err == nil
 	})
 }
@@ -205,7 +205,7 @@ func TestRun(t *testing.T) {
 // A machine that is no member any more keeps the key until another member has it.
 func TestKeyIsNeverLost(t *testing.T) {
 	o := newOffice(t)
-	if err := coord.CreateDirs(t.Context(), o.c, coord.Root, accessPath, authoritiesPath); err != nil {
+	if err := coord.CreateDirs(t.Context(), o.c, coord.Root, accessPath, cert.AuthoritiesPath); err != nil {
 		t.Fatal(err)
 	}
 	presence := coord.NewPresence(o.c, o.Service.Log)
@@ -228,7 +228,7 @@ func TestKeyIsNeverLost(t *testing.T) {
 			t.Fatal(err)
 		}
 		if test.other != "" {
-			if _, err := o.c.Create(t.Context(), authoritiesPath+"/"+test.other, nil, coord.Persistent); err != nil {
+			if _, err := o.c.Create(t.Context(), cert.AuthoritiesPath+"/"+test.other, nil, coord.Persistent); err != nil {
 				t.Fatal(err)
 			}
 		}

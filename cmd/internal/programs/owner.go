@@ -37,7 +37,7 @@ func (r *server) serveOwner() error {
 	o := owner{pid: os.Getppid(), conn: conn}
 
 	r.serving = func() { fmt.Fprintln(conn, r.Port) }
-	n, err := r.node()
+	n, err := r.newServer()
 	if err != nil {
 		return r.fatal(err)
 	}

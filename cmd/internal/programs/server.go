@@ -126,7 +126,7 @@ func (r *server) test() error {
 	if err := mix.Known(r.mixer); err != nil {
 		return r.fail("Configuration error:\n"+config.Diagnostic(err), 1)
 	}
-	n, err := r.node()
+	n, err := r.newServer()
 	if err != nil {
 		return r.fatal(err)
 	}
@@ -149,7 +149,7 @@ func (r *server) serve() error {
 	if state, ok := statedir.FromEnvironment(); ok && r.state == "" {
 		r.agentState = &state
 	}
-	n, err := r.node()
+	n, err := r.newServer()
 	if err != nil {
 		return r.fatal(err)
 	}
@@ -194,8 +194,8 @@ func (r *server) machineName() string {
 	return r.certs.Certificate().Subject.CommonName
 }
 
-// node returns a learner.Server with these settings.
-func (r *server) node() (*learner.Server, error) {
+// newServer returns a learner.Server with these settings.
+func (r *server) newServer() (*learner.Server, error) {
 	o := learner.Options{
 		Type:    r.typ,
 		Program: r.program,

@@ -130,7 +130,7 @@ func (q *quick) checkModel() error {
 	if q.configTest || q.configPath == "" && (q.modelPath == "" || !q.home.replaces) {
 		return nil
 	}
-	n, err := q.node()
+	n, err := q.newServer()
 	if err != nil {
 		return err
 	}

@@ -52,14 +52,14 @@ type Notice struct {
 type absence struct {
 	cluster  string
 	epoch    uint64
-	returned uint64
+	rejoined uint64
 }
 
 // Record writes to the manifest, in the background, that the owner at addr has missed an update. It does so only once until that
 // owner rejoins.
 func (r *Recorder) Record(routed *manifest.Placement, addr string) *Notice {
 	id := routed.MemberAt(addr)
-	now := absence{routed.Cluster, routed.Stamp.Epoch, routed.Ring.Progress[id].Returned}
+	now := absence{routed.Cluster, routed.Stamp.Epoch, routed.Ring.Progress[id].Rejoined}
 
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -226,10 +226,10 @@ func TestTiming(t *testing.T) {
 		}
 		timing.Withdrew(now)
 
-		if got := secondsUntil(func() bool { return timing.ShouldReturn(false, false, now) }); got != want {
+		if got := secondsUntil(func() bool { return timing.ShouldRejoin(false, false, now) }); got != want {
 			t.Errorf("return %d comes after %d seconds, want %d", i, got, want)
 		}
-		timing.Returned(now)
+		timing.Rejoined(now)
 	}
 }
 
@@ -240,11 +240,11 @@ func TestNeededServerReturnsEarly(t *testing.T) {
 		now := time.Unix(0, 0)
 		timing.Withdrew(now)
 
-		if timing.ShouldReturn(true, needed, now) {
+		if timing.ShouldRejoin(true, needed, now) {
 			t.Errorf("needed: %t: the server returns at once", needed)
 		}
-		if got := timing.ShouldReturn(true, needed, now.Add(confirmTime)); got != needed {
-			t.Errorf("needed: %t: ShouldReturn is %t", needed, got)
+		if got := timing.ShouldRejoin(true, needed, now.Add(confirmTime)); got != needed {
+			t.Errorf("needed: %t: ShouldRejoin is %t", needed, got)
 		}
 	}
 }

@@ -21,7 +21,7 @@ type Timing struct {
 	faulty, healthy, needed streak
 
 	probation time.Duration
-	returned  time.Time
+	rejoined  time.Time
 }
 
 // ShouldWithdraw reports whether Facts.Cause has found a cause for long enough. A registered server calls it regularly.
@@ -32,21 +32,21 @@ func (t *Timing) ShouldWithdraw(hasCause bool, now time.Time) bool {
 // Withdrew records that the server has withdrawn.
 func (t *Timing) Withdrew(now time.Time) {
 	probation := firstProbation
-	if now.Sub(t.returned) < relapseTime {
+	if now.Sub(t.rejoined) < relapseTime {
 		probation = min(2*t.probation, lastProbation)
 	}
 	*t = Timing{probation: probation}
 }
 
-// ShouldReturn reports whether to rejoin. A withdrawn server calls it regularly with the results of Facts.Persists and Needs.
-func (t *Timing) ShouldReturn(persists, needed bool, now time.Time) bool {
+// ShouldRejoin reports whether to rejoin. A withdrawn server calls it regularly with the results of Facts.Persists and Needs.
+func (t *Timing) ShouldRejoin(persists, needed bool, now time.Time) bool {
 	recovered := t.healthy.extend(!persists, now) >= t.probation
 	indispensable := t.needed.extend(needed, now) >= confirmTime
 	return recovered || indispensable
 }
 
-// Returned records that the server has rejoined.
-func (t *Timing) Returned(now time.Time) { t.returned = now }
+// Rejoined records that the server has rejoined.
+func (t *Timing) Rejoined(now time.Time) { t.rejoined = now }
 
 // streak is a period in which a condition has held at every observation.
 type streak struct{ began time.Time }

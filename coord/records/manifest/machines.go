@@ -141,17 +141,17 @@ func (m Manifest) survivesMachine(missing []string) bool {
 	}
 
 	lost := m.Ring.Machines[missing[0]]
-	var returned []string
+	var rejoined []string
 	for id, progress := range m.Ring.Progress {
 		if m.Ring.Machines[id] == lost || progress.Collected == 0 {
 			continue
 		}
-		if progress.Collected >= progress.Returned && progress.Bypassed == 0 {
+		if progress.Collected >= progress.Rejoined && progress.Bypassed == 0 {
 			return true
 		}
-		returned = append(returned, id)
+		rejoined = append(rejoined, id)
 	}
-	return countMachines(m.Ring.Machines, returned) > 1
+	return countMachines(m.Ring.Machines, rejoined) > 1
 }
 
 // tolerates reports whether every key has an owner besides the lacking ones.

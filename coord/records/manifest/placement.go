@@ -93,7 +93,7 @@ func (m Manifest) MemberAt(address string) (latest string) {
 		if member.Address != address {
 			continue
 		}
-		if latest == "" || m.Ring.Progress[id].Returned > m.Ring.Progress[latest].Returned {
+		if latest == "" || m.Ring.Progress[id].Rejoined > m.Ring.Progress[latest].Rejoined {
 			latest = id
 		}
 	}

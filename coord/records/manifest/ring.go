@@ -39,7 +39,7 @@ func (l Layout) SameOwners(other Layout) bool {
 
 // Progress records the ring versions at which an owner last rejoined, ran anti-entropy, and missed an update.
 type Progress struct {
-	Returned  uint64 `json:"returned"`  // since this version, the owner receives all updates of its keys
+	Rejoined  uint64 `json:"returned"`  // since this version, the owner receives all updates of its keys
 	Collected uint64 `json:"collected"` // under this version, it has fetched its keys' data from all members
 	// Bypassed is a version under which an update of the owner's keys missed it since it rejoined, or 0.
 	Bypassed uint64 `json:"bypassed,omitempty"`
@@ -92,7 +92,7 @@ func (m Manifest) Own(id string) Manifest {
 		m = m.withLayout(m.withToken(m.Ring.Layout().Tokens, id))
 	}
 	return m.withProgress(id, func(p *Progress) {
-		p.Returned = m.Ring.Version
+		p.Rejoined = m.Ring.Version
 		p.Bypassed = 0
 	})
 }
@@ -103,8 +103,8 @@ func (m Manifest) Bypass(id string, routed Stamp) Manifest {
 	now := m.stamp()
 	progress, owner := m.Ring.Progress[id]
 	sameModel := routed.Cluster == now.Cluster && routed.Epoch == now.Epoch
-	sinceReturn := progress.Returned <= routed.Ring && routed.Ring <= now.Ring
-	if !sameModel || !owner || !sinceReturn || progress.Bypassed != 0 {
+	sinceRejoin := progress.Rejoined <= routed.Ring && routed.Ring <= now.Ring
+	if !sameModel || !owner || !sinceRejoin || progress.Bypassed != 0 {
 		return m
 	}
 	return m.withProgress(id, func(p *Progress) { p.Bypassed = routed.Ring })
@@ -146,7 +146,7 @@ func (m Manifest) restartRing(complete bool) Manifest {
 	m = m.withLayout(tokens)
 
 	for id := range tokens {
-		m = m.withProgress(id, func(p *Progress) { p.Returned = m.Ring.Version })
+		m = m.withProgress(id, func(p *Progress) { p.Rejoined = m.Ring.Version })
 		if complete {
 			m = m.Collect(id, m.Ring.Version)
 		}

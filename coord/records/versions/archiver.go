@@ -31,7 +31,7 @@ type Archiver struct {
 	Store Store
 	ID    string
 
-	turn wait.Mutex // held from Begin until its end function is called
+	lock wait.Mutex // held from Begin until its end function is called
 
 	mu        sync.Mutex
 	interrupt context.CancelFunc   // cancels the latest scheduled archiving
@@ -136,11 +136,11 @@ func (a *Archiver) Begin(ctx context.Context, cause string) (_ context.Context, 
 			a.commands--
 		}
 	}
-	if ctx.Err() != nil || a.turn.LockContext(ctx) != nil {
+	if ctx.Err() != nil || a.lock.LockContext(ctx) != nil {
 		defer leave()
 		return ctx, nil, context.Cause(ctx)
 	}
-	return ctx, func() { a.turn.Unlock(); leave() }, nil
+	return ctx, func() { a.lock.Unlock(); leave() }, nil
 }
 
 // Unchanged reports whether a scheduled call of Keep would certainly add no version. latest is the highest number that a version

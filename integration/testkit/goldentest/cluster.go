@@ -156,12 +156,12 @@ func (p peersOf) NextID(_ context.Context, floor uint64) (uint64, error) {
 }
 
 func (p peersOf) Owners(_ context.Context, key []byte, n int) ([]engine.Peer, error) {
-	homes := p.RingOrder(string(key))
-	if len(homes) == 0 {
+	order := p.RingOrder(string(key))
+	if len(order) == 0 {
 		return nil, errors.New("no server found in cht: test")
 	}
 	var owners []engine.Peer
-	for _, i := range homes[:min(n, len(homes))] {
+	for _, i := range order[:min(n, len(order))] {
 		owners = append(owners, engine.Peer{
 			ID: fmt.Sprintf("127.0.0.%d_9199", i+1), Addr: fmt.Sprintf("127.0.0.%d:9199", i+1), Self: i == p.self,
 		})
@@ -170,8 +170,8 @@ func (p peersOf) Owners(_ context.Context, key []byte, n int) ([]engine.Peer, er
 }
 
 func (p peersOf) Owns(key []byte, n int) bool {
-	homes := p.RingOrder(string(key))
-	return slices.Contains(homes[:min(n, len(homes))], p.self)
+	order := p.RingOrder(string(key))
+	return slices.Contains(order[:min(n, len(order))], p.self)
 }
 
 func (p peersOf) Generation() uint64 { return p.Ring.Load() }

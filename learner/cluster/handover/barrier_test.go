@@ -106,7 +106,7 @@ func TestReservationEnds(t *testing.T) {
 func TestBarrierWaitsForAComparison(t *testing.T) {
 	inRing(t, 2, func(r *ring) {
 		ended := make(chan struct{})
-		r.Compare = func(context.Context) error {
+		r.Reconcile = func(context.Context) error {
 			<-ended
 			return nil
 		}

@@ -45,7 +45,7 @@ var (
 
 // collect runs anti-entropy for this server's keys if that is due, and records its completion in the manifest if all members took
 // part. A rejoining server (returning) runs it even if only some members answer.
-func (d *driver) collect(ctx context.Context, registered manifest.Servers, returning bool) error {
+func (d *driver) collect(ctx context.Context, registered manifest.Servers, rejoining bool) error {
 	p := d.Member.Placement()
 	version := p.Ring.Version
 	running := slices.DeleteFunc(slices.Clone(registered), func(s manifest.Server) bool { return !p.Has(s.ID) })
@@ -59,7 +59,7 @@ func (d *driver) collect(ctx context.Context, registered manifest.Servers, retur
 	if again {
 		d.repeats = d.repeats[1:]
 	}
-	if d.copies() == 1 || !p.Owner(d.id) || !returning && !again && !x.releasing && !(behind && (all || d.attempted != version)) {
+	if d.copies() == 1 || !p.Owner(d.id) || !rejoining && !again && !x.releasing && !(behind && (all || d.attempted != version)) {
 		return nil
 	}
 	if d.Epoch() != p.Stamp.Epoch { // the other members would mistake this server's data for that of the new epoch
@@ -74,7 +74,7 @@ func (d *driver) collect(ctx context.Context, registered manifest.Servers, retur
 	silent, _ := errors.AsType[silenceError](err)
 	if bypassed && !suffices(p.Manifest, d.id, running, silent) {
 		err = fmt.Errorf("%w: %w", errBehind, err)
-	} else if err == nil || returning {
+	} else if err == nil || rejoining {
 		x.releasing = x.releasing && err == nil
 		if failed := d.reconcile(ctx, x); failed != nil && len(x.members) > 1 {
 			err = fmt.Errorf("%w: %w", errBehind, failed)
@@ -149,7 +149,7 @@ func (d *driver) reconcile(ctx context.Context, x *pass) error {
 	d.collecting.Store(true)
 	defer d.collecting.Store(false)
 	if len(x.members) < 2 || x.Ring.Progress[d.id].Collected >= x.Ring.Layout().Since {
-		return d.Compare(ctx)
+		return d.Reconcile(ctx)
 	}
 	began, before := time.Now(), d.received.Load()
 	report := func(verb string) {
@@ -157,7 +157,7 @@ func (d *driver) reconcile(ctx context.Context, x *pass) error {
 			verb, len(x.members), len(x.Roster), (d.received.Load()-before)>>10, time.Since(began).Seconds()))
 	}
 	result := make(chan error, 1)
-	go func() { result <- d.Compare(ctx) }()
+	go func() { result <- d.Reconcile(ctx) }()
 	for {
 		select {
 		case err := <-result:

@@ -120,7 +120,7 @@ func TestSingleCopiesReturn(t *testing.T) {
 
 			r.start()
 			r.change(func(m manifest.Manifest) manifest.Manifest { return m.Admit(r.self, nil) })
-			if p := r.Placement(); p.Ring.Progress[r.self.ID].Returned <= before {
+			if p := r.Placement(); p.Ring.Progress[r.self.ID].Rejoined <= before {
 				r.Errorf("%s: the manifest is %s", name, p.Text())
 			}
 		})
@@ -136,7 +136,7 @@ func TestAnnouncementIsRepeated(t *testing.T) {
 
 		r.client.Heal()
 		r.pass(lastRetry)
-		if p := r.Placement(); p.Ring.Progress[r.self.ID].Returned <= before || !r.hasCollected() {
+		if p := r.Placement(); p.Ring.Progress[r.self.ID].Rejoined <= before || !r.hasCollected() {
 			r.Errorf("the manifest is %s", p.Text())
 		}
 	})

@@ -34,8 +34,8 @@ type Server struct {
 	// a graph node that seems to have edges. Only an owner with complete data executes such a method.
 	Conditional func(method string) bool
 
-	// Compare runs the engine's anti-entropy with the Owners, and writes the result to disk.
-	Compare func(ctx context.Context) error
+	// Reconcile runs the engine's anti-entropy with the Owners, and writes the result to disk.
+	Reconcile func(ctx context.Context) error
 	// Empty reports whether the engine has no data. It is only called if there is one copy.
 	Empty func() bool
 	// Epoch returns the number of the model's epoch.
@@ -191,19 +191,19 @@ func (d *driver) step(ctx context.Context, state *lifecycle.State) (time.Duratio
 		}
 	}
 	upgrading, unresized := d.resize(ctx)
-	returning := d.caughtUp.Load() != absences
+	rejoining := d.caughtUp.Load() != absences
 	unannounced := d.announce(ctx, absences)
 	if errors.Is(unannounced, errMoved) {
 		return 0, unannounced
 	}
 	registered, err := d.registered(ctx)
-	if err != nil && !returning {
+	if err != nil && !rejoining {
 		return 0, err
 	}
 	// Record the machines before the server is ready, so that a new model has its final layout before it gets data.
-	recheck, unlocated := d.locate(ctx, registered)
+	unlocated := d.locate(ctx, registered)
 	d.lease.chooseWitnesses(d.Member.Placement().Manifest, registered, d.id)
-	incomplete := d.collect(ctx, registered, returning)
+	incomplete := d.collect(ctx, registered, rejoining)
 	if errors.Is(incomplete, errMoved) {
 		return 0, incomplete
 	}
@@ -219,11 +219,8 @@ func (d *driver) step(ctx context.Context, state *lifecycle.State) (time.Duratio
 	if len(d.repeats) > 0 && (pause == 0 || time.Until(d.repeats[0]) < pause) {
 		pause = max(time.Until(d.repeats[0]), time.Millisecond)
 	}
-	if upgrading {
-		recheck = upgradePollPeriod
-	}
-	if recheck > 0 && (pause == 0 || recheck < pause) {
-		pause = recheck
+	if upgrading && (pause == 0 || upgradePollPeriod < pause) {
+		pause = upgradePollPeriod
 	}
 	return pause, errors.Join(unresized, unannounced, unlocated, incomplete, err, d.renew(ctx))
 }

@@ -58,7 +58,7 @@ func inRing(t *testing.T, copies int, test func(*ring)) {
 		r.self = m.Server()
 		r.Handover = New(Server{
 			Member: m, Life: lifecycle.New(), Copies: copies, Conditional: func(method string) bool { return method == "remove_node" },
-			Compare: r.reconcile, Call: r.answer, Probe: r.answer, Log: log,
+			Reconcile: r.reconcile, Call: r.answer, Probe: r.answer, Log: log,
 			Empty: func() bool { return true },
 			Epoch: func() uint64 { return 0 },
 			Ready: func() {},

@@ -218,8 +218,8 @@ func TestReturnAfterAnOutage(t *testing.T) {
 		r.Life.Set(lifecycle.State{Phase: lifecycle.Serving})
 		synctest.Wait()
 
-		if returned := r.Placement().Ring.Progress[r.self.ID].Returned; returned <= before {
-			r.Errorf("the return is recorded for version %d, after %d", returned, before)
+		if rejoined := r.Placement().Ring.Progress[r.self.ID].Rejoined; rejoined <= before {
+			r.Errorf("the return is recorded for version %d, after %d", rejoined, before)
 		}
 		r.expect("before the comparison", r.routed(query, r.key(true)), errCollecting)
 	})
@@ -240,7 +240,7 @@ func TestComparisonEndsWithItsLayout(t *testing.T) {
 	} {
 		inRing(t, 2, func(r *ring) {
 			running := make(chan context.Context, 2)
-			r.Compare = func(ctx context.Context) error {
+			r.Reconcile = func(ctx context.Context) error {
 				running <- ctx
 				<-ctx.Done()
 				return nil

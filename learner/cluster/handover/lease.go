@@ -169,5 +169,5 @@ func (h *Handover) absentSince(version uint64) bool {
 		return false
 	}
 
-	return h.Member.Placement().Ring.Progress[h.Member.Server().ID].Returned <= version
+	return h.Member.Placement().Ring.Progress[h.Member.Server().ID].Rejoined <= version
 }

@@ -100,7 +100,7 @@ const (
 // situation is what a holder knows about a mirror whose owner is silent.
 type situation struct {
 	owner, mirror string
-	record        standing
+	record        syncState
 	manifest      manifest.Manifest
 	registered    manifest.Servers
 
@@ -176,7 +176,7 @@ func (h *Holder) takeOver(ctx context.Context, m *waiting.Mirror, r *record) err
 
 	// An owner that rejoins now cannot update the frozen mirror, so it reads the record, and finds TakenOver set.
 	m.Freeze()
-	now, err := r.update(ctx, func(s standing) standing {
+	now, err := r.update(ctx, func(s syncState) syncState {
 		s.TakenOver = s.TakenOver || s.Mirror == m.Name
 		return s
 	})

@@ -23,7 +23,7 @@ func TestJudge(t *testing.T) {
 		"it is joining again":             {register(version.Program), keep},
 		"it runs an earlier release":      {register(""), discard},
 		"it has another mirror":           {func(s *situation) { s.record.Mirror = "second" }, discard},
-		"it has revoked this one":         {func(s *situation) { s.record = standing{} }, discard},
+		"it has revoked this one":         {func(s *situation) { s.record = syncState{} }, discard},
 		"the holder is not in the roster": {func(s *situation) { clear(s.manifest.Roster) }, keep},
 		"the holder has an earlier epoch": {func(s *situation) { s.epoch-- }, keep},
 		"the manifest is being restored":  {func(s *situation) { s.manifest.Legacy = true }, keep},
@@ -33,7 +33,7 @@ func TestJudge(t *testing.T) {
 		}, takeOver},
 	} {
 		s := situation{
-			owner: "owner", mirror: "first", record: standing{Mirror: "first"}, holder: "holder", epoch: 7,
+			owner: "owner", mirror: "first", record: syncState{Mirror: "first"}, holder: "holder", epoch: 7,
 			manifest: manifest.Manifest{Epoch: manifest.Epoch{Number: 7}, Roster: map[string]manifest.Member{"holder": {}}},
 		}
 		test.change(&s)

@@ -201,7 +201,7 @@ func (o *Owner) begin(ctx context.Context) error {
 	if err := o.sendChanges(ctx, to); err != nil {
 		return err
 	}
-	if _, err := o.update(ctx, func(standing) standing { return standing{Mirror: to.mirror} }); err != nil {
+	if _, err := o.update(ctx, func(syncState) syncState { return syncState{Mirror: to.mirror} }); err != nil {
 		return err
 	}
 	o.link = &to
@@ -233,14 +233,14 @@ func (o *Owner) call(ctx context.Context, addr string, m message) error {
 func (o *Owner) revoke(ctx context.Context) error {
 	o.link = nil
 	o.store.EndFeed()
-	_, err := o.update(ctx, func(standing) standing { return standing{} })
+	_, err := o.update(ctx, func(syncState) syncState { return syncState{} })
 	return err
 }
 
 // confirm records that the mirror has all labels that were answered.
 func (o *Owner) confirm(ctx context.Context) error {
 	mirror := o.link.mirror
-	_, err := o.update(ctx, func(standing) standing { return standing{Mirror: mirror, Complete: true} })
+	_, err := o.update(ctx, func(syncState) syncState { return syncState{Mirror: mirror, Complete: true} })
 	return err
 }
 
@@ -249,13 +249,13 @@ func (o *Owner) confirm(ctx context.Context) error {
 func (o *Owner) detach(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, longestWait-patience)
 	defer cancel()
-	_, _ = o.update(ctx, func(s standing) standing { return standing{Mirror: s.Mirror} })
+	_, _ = o.update(ctx, func(s syncState) syncState { return syncState{Mirror: s.Mirror} })
 	o.progress.change(func(s *state) { s.detached = true })
 }
 
 // update changes the record. If the predictions were taken over, it drops them instead, and returns ErrTakenOver.
-func (o *Owner) update(ctx context.Context, change func(standing) standing) (standing, error) {
-	now, err := o.record.update(ctx, func(s standing) standing {
+func (o *Owner) update(ctx context.Context, change func(syncState) syncState) (syncState, error) {
+	now, err := o.record.update(ctx, func(s syncState) syncState {
 		if s.TakenOver {
 			return s
 		}
@@ -270,6 +270,6 @@ func (o *Owner) update(ctx context.Context, change func(standing) standing) (sta
 	if err := o.store.Abandon(); err != nil {
 		return now, err
 	}
-	now, err = o.record.update(ctx, func(standing) standing { return standing{} })
+	now, err = o.record.update(ctx, func(syncState) syncState { return syncState{} })
 	return now, errors.Join(ErrTakenOver, err)
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
-// standing is the content of an owner's record. A missing record has the zero value.
-type standing struct {
+// syncState is the content of an owner's record. A missing record has the zero value.
+type syncState struct {
 	Mirror    string `json:"mirror,omitempty"`     // the name of the mirror that may be taken over, or ""
 	Complete  bool   `json:"complete,omitempty"`   // whether the mirror has all labels that the owner has answered
 	TakenOver bool   `json:"taken_over,omitempty"` // whether the holder has decided to take the mirror over
@@ -27,7 +27,7 @@ type record struct {
 	known   bool // whether the next three fields are the result of the last read or write
 	exists  bool
 	version int64
-	content standing
+	content syncState
 
 	// uncertain is set after a write with an unknown outcome, which may still take effect until the node's version changes.
 	uncertain bool
@@ -38,21 +38,21 @@ func recordOf(cluster manifest.Store, owner string) *record {
 }
 
 // unchanged is the change that only reads a record.
-func unchanged(s standing) standing { return s }
+func unchanged(s syncState) syncState { return s }
 
 // update applies a change, and returns the new content. It trusts what it has last read or written, so a change without
 // an effect needs no call.
-func (r *record) update(ctx context.Context, change func(standing) standing) (standing, error) {
+func (r *record) update(ctx context.Context, change func(syncState) syncState) (syncState, error) {
 	ctx, cancel := context.WithTimeout(ctx, callLimit)
 	defer cancel()
 	if err := r.lock.LockContext(ctx); err != nil {
-		return standing{}, err
+		return syncState{}, err
 	}
 	defer r.lock.Unlock()
 
 	for {
 		if err := r.readUnlessKnown(ctx); err != nil {
-			return standing{}, err
+			return syncState{}, err
 		}
 		next := change(r.content)
 		if next == r.content && !r.uncertain {
@@ -81,14 +81,14 @@ func (r *record) readUnlessKnown(ctx context.Context) error {
 	}
 
 	r.known, r.exists, r.version = true, err == nil, node.Version
-	r.content = standing{}
+	r.content = syncState{}
 	if json.Unmarshal(node.Data, &r.content) != nil {
-		r.content = standing{} // a damaged record names no mirror
+		r.content = syncState{} // a damaged record names no mirror
 	}
 	return nil
 }
 
-func (r *record) write(ctx context.Context, next standing) error {
+func (r *record) write(ctx context.Context, next syncState) error {
 	r.known = false
 	if !r.coordinator.Session().Valid {
 		return coord.ErrNoSession

@@ -18,7 +18,7 @@ func newCluster(t *testing.T) manifest.Store {
 	return manifest.Store{Coordinator: client, Type: "classifier", Name: "m"}
 }
 
-func mustUpdate(t *testing.T, r *record, change func(standing) standing) standing {
+func mustUpdate(t *testing.T, r *record, change func(syncState) syncState) syncState {
 	t.Helper()
 	now, err := r.update(t.Context(), change)
 	if err != nil {
@@ -27,15 +27,15 @@ func mustUpdate(t *testing.T, r *record, change func(standing) standing) standin
 	return now
 }
 
-func to(next standing) func(standing) standing { return func(standing) standing { return next } }
+func to(next syncState) func(syncState) syncState { return func(syncState) syncState { return next } }
 
 func TestAChangeSeesThatOfAnotherServer(t *testing.T) {
 	cluster := newCluster(t)
 	owner, holder := recordOf(cluster, "a"), recordOf(cluster, "a")
-	mustUpdate(t, owner, to(standing{Mirror: "first"}))
-	mustUpdate(t, holder, to(standing{Mirror: "first", TakenOver: true}))
+	mustUpdate(t, owner, to(syncState{Mirror: "first"}))
+	mustUpdate(t, holder, to(syncState{Mirror: "first", TakenOver: true}))
 
-	got := mustUpdate(t, owner, func(s standing) standing {
+	got := mustUpdate(t, owner, func(s syncState) syncState {
 		s.Complete = true
 		return s
 	})
@@ -66,9 +66,9 @@ func TestALateWriteHasNoEffect(t *testing.T) {
 	cluster := newCluster(t)
 	slow := &delaying{Coordinator: cluster.Coordinator}
 	cluster.Coordinator = slow
-	r, incomplete := recordOf(cluster, "a"), standing{Mirror: "first"}
+	r, incomplete := recordOf(cluster, "a"), syncState{Mirror: "first"}
 	mustUpdate(t, r, to(incomplete))
-	if _, err := r.update(t.Context(), to(standing{Mirror: "first", Complete: true})); err == nil {
+	if _, err := r.update(t.Context(), to(syncState{Mirror: "first", Complete: true})); err == nil {
 		t.Fatal("the write has not timed out")
 	}
 

@@ -24,11 +24,11 @@ func ids(ports ...int) []coord.Identity {
 func TestPeers(t *testing.T) {
 	four := ids(1111, 1112, 1113, 1114)
 	tests := []struct {
-		name   string
-		choose peerStrategy
-		nodes  []coord.Identity
-		self   int
-		want   []coord.Identity
+		name    string
+		choose  peerStrategy
+		servers []coord.Identity
+		self    int
+		want    []coord.Identity
 	}{
 		{"skip of two", peersAtHalvingDistances, four[:2], 1112, ids(1111)},
 		{"skip of four", peersAtHalvingDistances, four, 1112, ids(1114, 1113)},
@@ -42,7 +42,7 @@ func TestPeers(t *testing.T) {
 		{"random of two", randomPeer, four[:2], 1111, ids(1112)},
 	}
 	for _, tt := range tests {
-		if diff := cmp.Diff(tt.want, tt.choose(tt.nodes, ids(tt.self)[0]), cmpopts.EquateEmpty()); diff != "" {
+		if diff := cmp.Diff(tt.want, tt.choose(tt.servers, ids(tt.self)[0]), cmpopts.EquateEmpty()); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", tt.name, diff)
 		}
 	}

@@ -318,7 +318,7 @@ func (m *linearMixer) leadRound(ctx context.Context, r *member.Round, seal func(
 	if r.Reading, err = m.server.LowWaterMark.Read(ctx); err != nil {
 		return err
 	}
-	p := roundPlan{modelVersionFilter: r.Reading, nodes: r.Nodes, checkMaster: m.master.checkStillMaster}
+	p := roundPlan{modelVersionFilter: r.Reading, servers: r.Nodes, checkMaster: m.master.checkStillMaster}
 	if seal != nil {
 		p.seal = func(o roundResult) []engine.Change {
 			r.From, r.Result = o.contributors, o.result

@@ -23,7 +23,7 @@ func TestNewest(t *testing.T) {
 		diffs        []changes.Diff // of the servers 1, 2, …; server 0 sends no description
 		lowWaterMark changes.LowWaterMark
 		want         uint64 // the name of the model
-		nodes        []int
+		servers      []int
 	}{
 		{"all have the same", []changes.Diff{diff(a, keeps), diff(a, keeps)}, changes.LowWaterMark{}, 9, []int{0, 1, 2}},
 		{"one has missed a MIX", []changes.Diff{diff(a, keeps), diff(next, keeps)}, changes.LowWaterMark{}, 1, []int{0, 2}},
@@ -44,8 +44,8 @@ func TestNewest(t *testing.T) {
 		for _, id := range current {
 			nodes = append(nodes, id.Port)
 		}
-		if model.Name != test.want || !slices.Equal(nodes, test.nodes) {
-			t.Errorf("%s: model %d of %v, want %d of %v", test.name, model.Name, nodes, test.want, test.nodes)
+		if model.Name != test.want || !slices.Equal(nodes, test.servers) {
+			t.Errorf("%s: model %d of %v, want %d of %v", test.name, model.Name, nodes, test.want, test.servers)
 		}
 	}
 }

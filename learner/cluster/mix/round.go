@@ -60,7 +60,7 @@ type modelVersionFilter interface {
 // roundPlan is the input of one round.
 type roundPlan struct {
 	modelVersionFilter
-	nodes []coord.Identity
+	servers []coord.Identity
 
 	// checkMaster returns an error unless this server is still the master.
 	checkMaster func(context.Context) error
@@ -99,7 +99,7 @@ var (
 func (r *roundRunner) leadPlannedRound(ctx context.Context, p roundPlan) (o roundResult, err error) {
 	start := time.Now()
 	described := map[coord.Identity]changes.Diff{}
-	mixed, from, model := r.collectAndSumDiffs(ctx, p.nodes, described, p.modelVersionFilter)
+	mixed, from, model := r.collectAndSumDiffs(ctx, p.servers, described, p.modelVersionFilter)
 
 	// Collecting can take long. If the lock was lost meanwhile, another master may be distributing a result of its own.
 	if err := p.checkMaster(ctx); err != nil {
@@ -118,10 +118,10 @@ func (r *roundRunner) leadPlannedRound(ctx context.Context, p roundPlan) (o roun
 	if len(calls) > 0 || hasTrailers && o.result != nil {
 		origin = mixed.positions.AppendTrailer(mixed.appendTrailingDiffs(replica.AppendCalls(origin, calls)))
 	}
-	sent := newEncodedResult(r.encoder, mixed, origin, len(described) > 0, len(described) < len(p.nodes))
-	o.missed, o.leftCopies = r.sendMixedDiffToServers(ctx, p.nodes, described, sent)
+	sent := newEncodedResult(r.encoder, mixed, origin, len(described) > 0, len(described) < len(p.servers))
+	o.missed, o.leftCopies = r.sendMixedDiffToServers(ctx, p.servers, described, sent)
 	r.logRoundMessage(fmt.Sprintf("mixed with %d servers in %g secs, %d bytes (serialized data) has been put.",
-		len(p.nodes), time.Since(start).Seconds(), max(len(sent.compact), sent.originalSize)))
+		len(p.servers), time.Since(start).Seconds(), max(len(sent.compact), sent.originalSize)))
 	return o, nil
 }
 

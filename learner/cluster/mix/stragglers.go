@@ -28,8 +28,8 @@ type stragglers struct {
 	// changed receives a value when there are stragglers that must be pinged.
 	changed chan struct{}
 
-	mu    sync.Mutex
-	nodes []coord.Identity
+	mu      sync.Mutex
+	servers []coord.Identity
 
 	// leadingRound is set while this server leads a round.
 	leadingRound bool
@@ -48,9 +48,9 @@ func (s *stragglers) endRound(sent bool, missed []coord.Identity) {
 	defer s.mu.Unlock()
 	s.leadingRound = false
 	if sent {
-		s.nodes = missed
+		s.servers = missed
 	}
-	if len(s.nodes) > 0 {
+	if len(s.servers) > 0 {
 		wait.Wake(s.changed)
 	}
 }
@@ -61,7 +61,7 @@ func (s *stragglers) forgetIfOtherServerLed() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !s.leadingRound {
-		s.nodes = nil
+		s.servers = nil
 	}
 }
 
@@ -70,14 +70,14 @@ func (s *stragglers) forgetIfOtherServerLed() {
 func (s *stragglers) retainRegistered(registered []coord.Identity) []coord.Identity {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.nodes = slices.DeleteFunc(s.nodes, func(id coord.Identity) bool { return !slices.Contains(registered, id) })
-	return slices.Clone(s.nodes)
+	s.servers = slices.DeleteFunc(s.servers, func(id coord.Identity) bool { return !slices.Contains(registered, id) })
+	return slices.Clone(s.servers)
 }
 
 func (s *stragglers) list() []coord.Identity {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return slices.Clone(s.nodes)
+	return slices.Clone(s.servers)
 }
 
 // pingInterval is the time between two pings of a straggler, and the timeout of each.

@@ -206,11 +206,11 @@ func (d *driver) decide(ctx context.Context, own health.Report, facts health.Fac
 
 	needed := facts.Needs(own) && !d.restarting(ctx)
 	switch {
-	case !d.timing.ShouldReturn(facts.Persists(own), needed, time.Now()):
+	case !d.timing.ShouldRejoin(facts.Persists(own), needed, time.Now()):
 	case needed:
 		d.rejoin("no other server answers")
 	default:
-		d.timing.Returned(time.Now()) // only a relapse after this makes the next probation longer
+		d.timing.Rejoined(time.Now()) // only a relapse after this makes the next probation longer
 		d.rejoin("its fault has ended")
 	}
 	return nil

@@ -260,10 +260,10 @@ func (s *Store) ClearOutdated(ctx context.Context) error {
 
 // Take calls replace, which installs another server's model and its version in Options.Version. It then replays this
 // server's changes that the new model lacks, and returns their number.
-func (s *Store) Take(ctx context.Context, replace func()) (repeated int, err error) {
+func (s *Store) Take(ctx context.Context, replace func()) (replayed int, err error) {
 	err = s.checkpointer.adoptModelAndCheckpoint(ctx, func() (err error) {
-		repeated, err = s.journalRecorder.adoptPeerModel(context.WithoutCancel(ctx), replace, s.restorer.replayMissingChanges)
+		replayed, err = s.journalRecorder.adoptPeerModel(context.WithoutCancel(ctx), replace, s.restorer.replayMissingChanges)
 		return err
 	})
-	return repeated, err
+	return replayed, err
 }

@@ -111,7 +111,7 @@ func (r *journalRecorder) adoptPeerModel(ctx context.Context, replace func(), re
 	r.borrowed.Store(nil)
 	r.diffSent.Store(false)
 	switch rejoin := r.replica.Rejoin; {
-	case rejoin.Keeps && rejoin.Compare != nil:
+	case rejoin.Keeps && rejoin.Rejoiner != nil:
 		// Nothing needs to be replayed or cleared. This engine keeps its own data when it adopts a model. If it has
 		// missed a clear, it finds that out when it compares its data with those of other servers.
 	case rejoin.Keeps && r.BestEffort && r.receivedMixResult.Load():

@@ -199,7 +199,7 @@ func (r *restorer) replayMix(c engine.Change) error {
 
 // replayMissingChanges replays this server's changes that its newly adopted model lacks, and returns their number. It
 // skips broadcast updates, because the server from which the model came has received them, too.
-func (r *restorer) replayMissingChanges(ctx context.Context) (repeated int, err error) {
+func (r *restorer) replayMissingChanges(ctx context.Context) (replayed int, err error) {
 	has, incarnations := r.Version.Changes, r.rec.incarnationsUpToRecord(r.rec.journal.Stats().Next)
 	from, ok := firstMissingRecord(incarnations, has)
 	if !ok {
@@ -239,10 +239,10 @@ func (r *restorer) replayMissingChanges(ctx context.Context) (repeated int, err 
 		if err != nil || IsMix(c.Method) || ok && m.Routing == service.Broadcast || has.Has(incarnations[0].id, number-incarnations[0].first+1) {
 			return err
 		}
-		repeated++
+		replayed++
 		return errors.Join(ctx.Err(), r.replayRecord(ctx, number, content, calls))
 	})
-	return repeated, errors.Join(err, r.reportFailedReplays(calls.audit.Losses(), r.rec.journal.Stats().Next))
+	return replayed, errors.Join(err, r.reportFailedReplays(calls.audit.Losses(), r.rec.journal.Stats().Next))
 }
 
 // readRecordsFrom calls do for each record in v, starting with record number from. It continues past gaps of a single

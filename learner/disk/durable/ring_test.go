@@ -183,10 +183,10 @@ func TestTakeUsesTheRingOfEachChange(t *testing.T) {
 	want := s.content()
 
 	*ring = *ringOf("bc")
-	repeated, err := s.Take(t.Context(), func() { s.Version.Changes = shared })
+	replayed, err := s.Take(t.Context(), func() { s.Version.Changes = shared })
 	succeed(t, err)
-	if repeated != 20 || !bytes.Equal(s.content(), want) {
-		t.Errorf("the replay of %d calls has changed the rows", repeated)
+	if replayed != 20 || !bytes.Equal(s.content(), want) {
+		t.Errorf("the replay of %d calls has changed the rows", replayed)
 	}
 	if !s.index().StandsIn([]byte("row")) {
 		t.Error("the server still uses the ring of the journal")

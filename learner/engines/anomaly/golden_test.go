@@ -41,26 +41,26 @@ func recordedPorts(name string) []int {
 // names, on which a server may come twice in a row.
 func recordedOwners(name, key string) (owners []int) {
 	type point struct {
-		hash string
-		node int
+		hash   string
+		server int
 	}
 	hash := func(s string) string {
 		h := md5.Sum([]byte(s))
 		return hex.EncodeToString(h[:])
 	}
 	var ring []point
-	for node, port := range recordedPorts(name) {
+	for server, port := range recordedPorts(name) {
 		label := fmt.Sprintf("127.0.0.1_%d", port)
-		ring = append(ring, point{hash(label), node})
+		ring = append(ring, point{hash(label), server})
 		for i := 1; i < 8; i++ {
-			ring = append(ring, point{hash(fmt.Sprintf("%s_%d", label, i)), node})
+			ring = append(ring, point{hash(fmt.Sprintf("%s_%d", label, i)), server})
 		}
 	}
 	slices.SortFunc(ring, func(a, b point) int { return cmp.Compare(a.hash, b.hash) })
 	first, _ := slices.BinarySearchFunc(ring, hash(key), func(p point, h string) int { return cmp.Compare(p.hash, h) })
 	for i := range 2 {
-		if node := ring[(first+i)%len(ring)].node; !slices.Contains(owners, node) {
-			owners = append(owners, node)
+		if server := ring[(first+i)%len(ring)].server; !slices.Contains(owners, server) {
+			owners = append(owners, server)
 		}
 	}
 	return owners

@@ -46,11 +46,11 @@ type tailsCall struct {
 }
 
 func newTails(o fv.Options, env engine.Env) *tailsEngine {
-	node := ""
+	server := ""
 	if env.Cluster { // standalone servers all give the same answers
-		node = env.ID
+		server = env.ID
 	}
-	m := newTailsModel(o, node)
+	m := newTailsModel(o, server)
 	return &tailsEngine{tailsModel: m, mixables: m.Mixables(), peers: env.Peers, now: env.Now, log: env.Log,
 		latest: outliers.New(tailsThreshold, env.Now), memory: newTailsMemory(m.Budget(), env.Log)}
 }

@@ -42,13 +42,13 @@ type tailsModel interface {
 }
 
 // newTailsModel returns the empty model of a server.
-func newTailsModel(o fv.Options, node string) tailsModel {
+func newTailsModel(o fv.Options, server string) tailsModel {
 	if o.Edition == edition.First {
-		return firstTails{tails.New(node)}
+		return firstTails{tails.New(server)}
 	}
 	table := columns.New(o.Columns)
 	table.Unscaled, table.Edition = true, o.Edition
-	return secondTails{tails.NewDetector(node, table), table}
+	return secondTails{tails.NewDetector(server, table), table}
 }
 
 // firstTails is the model of edition 1.

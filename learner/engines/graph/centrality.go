@@ -48,14 +48,14 @@ func (r *ranking) step(v *view, s *store, damping float64) []score {
 		for i < len(v.ids) && v.ids[i] < old.id {
 			i++
 		}
-		for f < len(v.compatibilityMode) && v.compatibilityMode[f] < old.id {
+		for f < len(v.remote) && v.remote[f] < old.id {
 			f++
 		}
 		rank := 0
 		switch {
 		case i < len(v.ids) && v.ids[i] == old.id:
 			rank = i
-		case f < len(v.compatibilityMode) && v.compatibilityMode[f] == old.id:
+		case f < len(v.remote) && v.remote[f] == old.id:
 			rank = len(v.ids) + f
 		default:
 			continue

@@ -143,9 +143,9 @@ func (m *member) change(c *engine.Call, decide func(g *network) (record, error))
 		return m.write(c, r)
 	}
 	c.RLock()
-	repeated := m.own.stored(r.key()).changed >= r.changed
+	replaying := m.own.stored(r.key()).changed >= r.changed
 	c.Unlock()
-	if !r.tombstone() || repeated || m.env.Peers.Direct(c.Name) {
+	if !r.tombstone() || replaying || m.env.Peers.Direct(c.Name) {
 		return err
 	}
 	m.put(c, []record{r}, nil) // the other server has executed the proxy's call first

@@ -42,7 +42,7 @@ type Graph struct {
 	// view are used only by MIX and with the model locked for writing.
 	sent, later journal
 	view        *view
-	returned    time.Time // when Rejoin was first called
+	rejoined    time.Time // when Rejoin was first called
 }
 
 // New builds a graph from its configuration. Errors are those of package

@@ -77,10 +77,10 @@ func (x *comparison) begin() (known bool) {
 	x.call.Lock()
 	defer x.call.Unlock()
 	x.call.Instead("put_nodes_here", noNumbers, noNumbers, noNumbers)
-	if x.returned.IsZero() {
-		x.later, x.sent, x.returned = journal{}, journal{}, x.now()
+	if x.rejoined.IsZero() {
+		x.later, x.sent, x.rejoined = journal{}, journal{}, x.now()
 	}
-	return x.now().Sub(x.returned) >= ringDelay
+	return x.now().Sub(x.rejoined) >= ringDelay
 }
 
 // copyNodes merges nodes that belong here and differ on another server.

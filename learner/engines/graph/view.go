@@ -8,10 +8,10 @@ import "slices"
 type view struct {
 	changes uint64 // store.changes when the view was made
 
-	ids               []uint64 // the ids of the local nodes, ascending
-	compatibilityMode []uint64 // the ids of edge ends that are not local, ascending
-	slots             []uint32 // the slots of the local nodes
-	out, in           arcs
+	ids     []uint64 // the ids of the local nodes, ascending
+	remote  []uint64 // the ids of edge ends that are not local, ascending
+	slots   []uint32 // the slots of the local nodes
+	out, in arcs
 }
 
 // arcs are the edges of all nodes in one direction. The edges of a node are
@@ -25,14 +25,14 @@ type arcs struct {
 func (a *arcs) of(rank uint32) (from, to uint32) { return a.start[rank], a.start[rank+1] }
 
 // size returns the number of ranks.
-func (v *view) size() int { return len(v.ids) + len(v.compatibilityMode) }
+func (v *view) size() int { return len(v.ids) + len(v.remote) }
 
 // id returns the id of the node with a rank.
 func (v *view) id(rank uint32) uint64 {
 	if int(rank) < len(v.ids) {
 		return v.ids[rank]
 	}
-	return v.compatibilityMode[int(rank)-len(v.ids)]
+	return v.remote[int(rank)-len(v.ids)]
 }
 
 // rank returns the rank of a node that is local or at the end of an edge.
@@ -40,7 +40,7 @@ func (v *view) rank(id uint64) (uint32, bool) {
 	if i, ok := slices.BinarySearch(v.ids, id); ok {
 		return uint32(i), true
 	}
-	i, ok := slices.BinarySearch(v.compatibilityMode, id)
+	i, ok := slices.BinarySearch(v.remote, id)
 	return uint32(len(v.ids) + i), ok
 }
 
@@ -63,17 +63,17 @@ func newView(s *store) *view {
 				far = e.target
 			}
 			if _, here := s.nodes.find(far); !here {
-				v.compatibilityMode = append(v.compatibilityMode, far)
+				v.remote = append(v.remote, far)
 			}
 		}
 	}
-	slices.Sort(v.compatibilityMode)
-	v.compatibilityMode = slices.Compact(v.compatibilityMode)
+	slices.Sort(v.remote)
+	v.remote = slices.Compact(v.remote)
 	rankOf := func(id uint64) uint32 {
 		if slot, ok := s.nodes.find(id); ok {
 			return ranks[slot]
 		}
-		i, _ := slices.BinarySearch(v.compatibilityMode, id)
+		i, _ := slices.BinarySearch(v.remote, id)
 		return uint32(len(v.ids) + i)
 	}
 	v.out.fill(v, s, func(n *node) []uint32 { return n.out }, func(e *edge) uint64 { return e.target }, rankOf)

@@ -250,7 +250,7 @@ func (s *perKey) removeKey(c *engine.Call) error {
 
 	c.Acquire()
 	w, previous := s.windows[string(key)], s.removals.byKey[string(key)]
-	if repeated := tagged && previous.id == tag.ID; repeated {
+	if replaying := tagged && previous.id == tag.ID; replaying {
 		c.Out = mpack.AppendBool(c.Out, false)
 		return nil
 	}

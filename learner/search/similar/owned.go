@@ -17,7 +17,7 @@ type OwnedRows struct {
 	index    *Index
 	update   func(id []byte, v *fv.Vector) error
 	remove   func(id []byte)
-	returned bool // whether Rejoin has been called
+	rejoined bool // whether Rejoin has been called
 }
 
 // NewOwnedRows returns the OwnedRows of an index. update and remove change rows like the methods of Index,

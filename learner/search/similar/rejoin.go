@@ -29,7 +29,7 @@ func (h *OwnedRows) Rejoin(c *engine.Call) error {
 			x.repair(ids)
 		}
 	}
-	h.returned = true
+	h.rejoined = true
 	return others.Err()
 }
 
@@ -158,7 +158,7 @@ func (x *comparison) repair(ids []string) {
 		own, listed := x.own[id]
 		lacksRemoval := !listed && row.removed > x.forgotten
 		outdated := own != digest || lacksRemoval
-		shareAgain := outdated && x.returned && !x.index.env.Owns(row.id, copies)
+		shareAgain := outdated && x.rejoined && !x.index.env.Owns(row.id, copies)
 		if outdated && !shareAgain || x.overruled(id) {
 			x.store(x.call, x.generation, row)
 		}

@@ -28,9 +28,9 @@ type LinearFold struct {
 }
 
 type foldFeature struct {
-	nodes uint64 // the number of servers that the weights are the average of
-	round int    // the last diff that had the feature
-	cells []foldCell
+	servers uint64 // the number of servers that the weights are the average of
+	round   int    // the last diff that had the feature
+	cells   []foldCell
 }
 
 type foldCell struct {
@@ -71,7 +71,7 @@ func (a *LinearFold) Add(diff *mpack.Reader) error {
 		if int(n) == len(a.features) {
 			f := foldFeature{cells: make([]foldCell, 0, len(entries))}
 			if a.compatibilityMode {
-				f.nodes = a.count
+				f.servers = a.count
 			}
 			a.features = append(a.features, f)
 		}
@@ -100,7 +100,7 @@ var absent = triple{0, 1, 0}
 
 // add adds a feature's entries from the current diff, which covers the given number of servers.
 // labels maps the diff's labels to the fold's numbers.
-func (a *LinearFold) add(f *foldFeature, labels []uint32, entries []diffEntry, nodes uint64) {
+func (a *LinearFold) add(f *foldFeature, labels []uint32, entries []diffEntry, servers uint64) {
 	if n := a.labels.Len(); n > len(a.places) {
 		a.places = make([]int, n+n/2)
 	}
@@ -114,10 +114,10 @@ func (a *LinearFold) add(f *foldFeature, labels []uint32, entries []diffEntry, n
 			a.places[label] = len(f.cells)
 		}
 		c := &f.cells[a.places[label]-1]
-		if c.round == a.diffs || f.nodes == 0 {
+		if c.round == a.diffs || f.servers == 0 {
 			c.value = e.value // if an entry repeats, the last one is used
 		} else {
-			c.value = mixed(nodes, e.value, f.nodes, c.value)
+			c.value = mixed(servers, e.value, f.servers, c.value)
 		}
 		c.round = a.diffs
 	}
@@ -127,13 +127,13 @@ func (a *LinearFold) add(f *foldFeature, labels []uint32, entries []diffEntry, n
 }
 
 // end adds the entries that the present diff lacks.
-func (a *LinearFold) end(f *foldFeature, nodes uint64) {
+func (a *LinearFold) end(f *foldFeature, servers uint64) {
 	for i := range f.cells {
 		if c := &f.cells[i]; c.round != a.diffs {
-			c.value = mixed(nodes, absent, f.nodes, c.value)
+			c.value = mixed(servers, absent, f.servers, c.value)
 		}
 	}
-	f.nodes += nodes
+	f.servers += servers
 }
 
 // mixed returns the mix of two entries, weighted by their numbers of servers.

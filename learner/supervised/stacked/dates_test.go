@@ -35,7 +35,7 @@ func newShop() *shop {
 
 // run lets some days pass. Labels take delays[fraud] days, and go to the servers in turn. It returns the mean answer of the last
 // server on the worst day: the probability of a fraud, or the estimate.
-func (s *shop) run(nodes []*learner, days int, delays [2]int) (highest float64) {
+func (s *shop) run(servers []*learner, days int, delays [2]int) (highest float64) {
 	const perDay = 300
 	for range days {
 		mean := 0.0
@@ -47,17 +47,17 @@ func (s *shop) run(nodes []*learner, days int, delays [2]int) (highest float64) 
 			p.AddNum("size", size)
 			s.addTo(p.Datum, time.Date(2024, 3, 4+s.today, 0, 0, i*86400/perDay, 0, time.UTC), p.fraud)
 			s.due[s.today+delays[p.fraud]] = append(s.due[s.today+delays[p.fraud]], p)
-			mean += nodes[len(nodes)-1].risk(p.Datum) / perDay
+			mean += servers[len(servers)-1].risk(p.Datum) / perDay
 		}
 		highest = max(highest, mean)
 
 		due := s.due[s.today]
 		s.random.Shuffle(len(due), func(i, j int) { due[i], due[j] = due[j], due[i] })
 		for i, p := range due {
-			nodes[i%len(nodes)].learn(p.Datum, p.fraud)
+			servers[i%len(servers)].learn(p.Datum, p.fraud)
 		}
-		if len(nodes) > 1 {
-			mix(nodes)
+		if len(servers) > 1 {
+			mix(servers)
 		}
 		s.today++
 	}
@@ -91,21 +91,21 @@ func (l *learner) copied(checkpoint bool) *learner {
 	return next
 }
 
-func cluster(t *testing.T, o Options, size int) (nodes []*learner) {
+func cluster(t *testing.T, o Options, size int) (servers []*learner) {
 	o.Shared = size > 1
 	for range size {
-		nodes = append(nodes, newLearner(t, o))
-		nodes[len(nodes)-1].counts = nodes[0].counts
+		servers = append(servers, newLearner(t, o))
+		servers[len(servers)-1].counts = servers[0].counts
 	}
-	return nodes
+	return servers
 }
 
 func TestEarlyLabels(t *testing.T) {
 	unix := func(d *datum.Datum, when time.Time, _ int) { d.AddNum("time", float64(when.UnixMilli())) }
 	for name, c := range map[string]struct {
 		Options
-		nodes int
-		addTo func(*datum.Datum, time.Time, int)
+		servers int
+		addTo   func(*datum.Datum, time.Time, int)
 	}{
 		"classifier":  {Options{}, 1, nil},
 		"regression":  {Options{Regression: true}, 1, nil},
@@ -114,29 +114,29 @@ func TestEarlyLabels(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			nodes, s := cluster(t, c.Options, c.nodes), newShop()
+			servers, s := cluster(t, c.Options, c.servers), newShop()
 			if c.addTo != nil {
 				s.addTo = c.addTo
 			}
 			expectHidden := func(when string, want ...string) {
 				t.Helper()
-				for _, l := range nodes {
+				for _, l := range servers {
 					if got := l.ensemble.catalog.hiddenDates(); !slices.Equal(got, want) {
 						t.Fatalf("%s, the dates of %q are hidden", when, got)
 					}
 				}
 			}
-			s.run(nodes, 12, [2]int{0, 0})
+			s.run(servers, 12, [2]int{0, 0})
 			expectHidden("with equal delays")
 
-			s.run(nodes, 7, [2]int{6, 0})
-			nodes[0] = nodes[0].copied(false)
-			if risk := s.run(nodes, 8, [2]int{6, 0}); risk > 0.15 {
+			s.run(servers, 7, [2]int{6, 0})
+			servers[0] = servers[0].copied(false)
+			if risk := s.run(servers, 8, [2]int{6, 0}); risk > 0.15 {
 				t.Errorf("with early frauds, the mean answer is up to %.2f", risk)
 			}
 			expectHidden("with early frauds", "time")
 
-			s.run(nodes, 14+6*c.nodes, [2]int{6, 6})
+			s.run(servers, 14+6*c.servers, [2]int{6, 6})
 			expectHidden("with equal delays again")
 		})
 	}

@@ -17,7 +17,7 @@ import (
 // while its stack and trend are complete states, which a fold averages by the servers' rows.
 type diff struct {
 	version uint64
-	nodes   uint32
+	servers uint32
 	cutoff  linear.Rank // the rank below which a server proposes to evict features, or 0
 	totals  [totalsSize]float64
 	labels  labels
@@ -45,7 +45,7 @@ type columnDiff struct {
 func (x *diff) append(b []byte) []byte {
 	const others = 1 << 18 // the bytes that the other members usually need
 	b = slices.Grow(b, x.linear.Size()+x.network.Size()+others*min(x.linear.Size()/others, 1))
-	b = mpack.AppendUint(mpack.AppendUint(x.marks.appendHeader(b, 10), x.version), uint64(x.nodes))
+	b = mpack.AppendUint(mpack.AppendUint(x.marks.appendHeader(b, 10), x.version), uint64(x.servers))
 	b = x.labels.append(flat.Append(mpack.AppendUint(b, uint64(x.cutoff)), x.totals[:]))
 	b = mpack.AppendArrayHeader(b, len(x.columns))
 	for i := range x.columns {
@@ -69,7 +69,7 @@ func (x *diff) append(b []byte) []byte {
 func (o *Options) readDiff(r *mpack.Reader) (*diff, error) {
 	d := mpack.Decode(r)
 	marks := readHeader(d, 10)
-	x := &diff{version: d.Uint64(), nodes: d.Uint32(), cutoff: linear.Rank(d.Uint32()), totals: readTotals(d), labels: o.readLabels(d)}
+	x := &diff{version: d.Uint64(), servers: d.Uint32(), cutoff: linear.Rank(d.Uint32()), totals: readTotals(d), labels: o.readLabels(d)}
 	x.marks = marks
 	x.columns = mpack.List(d, func(d *mpack.Decoder) columnDiff {
 		d.ArrayOf(4)
@@ -123,7 +123,7 @@ func (m *Model) Diff(b []byte) []byte {
 	m.deleted = nil
 	e.totals.sent = e.totals.all
 
-	x := diff{version: m.version, nodes: 1, totals: e.totals.all, labels: e.labels, stack: e.stack.stackState, linear: e.linear.Diff()}
+	x := diff{version: m.version, servers: 1, totals: e.totals.all, labels: e.labels, stack: e.stack.stackState, linear: e.linear.Diff()}
 	x.cutoff = m.budget.cutoff(&m.state, m.budget.limit)
 	x.marks = m.marks()
 	x.subjects, x.history = m.past.subjects, m.past.Diff(historyRoom(m.budget.limit))
@@ -204,7 +204,7 @@ func (m *Model) put(r *mpack.Reader, sole *shapes) (ok bool, err error) {
 	if e.regression || result.linear.Wide() || len(result.labels.order) > 1 {
 		e.linear.Put(result.linear, numbers, included, func() {
 			m.budget.evict(e, result.cutoff)
-			m.budget.growth = growth{max(float64(result.nodes)-1, 0), float64(e.linear.Bytes())}
+			m.budget.growth = growth{max(float64(result.servers)-1, 0), float64(e.linear.Bytes())}
 		})
 	}
 	if e.network != nil {
@@ -328,7 +328,7 @@ func (f *fold) add(r *mpack.Reader, more supplement) error {
 	}
 
 	sum := &f.sum
-	sum.nodes += x.nodes
+	sum.servers += x.servers
 	sum.marks.ngrams = sum.marks.ngrams || x.marks.ngrams
 	if x.marks.history {
 		f.addPast(x)

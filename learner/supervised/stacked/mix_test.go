@@ -10,14 +10,14 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-func mix(nodes []*learner) {
-	f := nodes[0].NewFold().(*fold)
-	for _, l := range nodes {
+func mix(servers []*learner) {
+	f := servers[0].NewFold().(*fold)
+	for _, l := range servers {
 		diff := mpack.NewReader(l.Diff(nil))
 		l.check(f.AddSupplemented(&diff, new(mpack.NewReader(l.AppendSupplement(nil)))))
 	}
 	result, supplement := f.Append(nil), f.AppendSupplement(nil)
-	for _, l := range nodes {
+	for _, l := range servers {
 		_, err := l.PutSupplemented(new(mpack.NewReader(result)), new(mpack.NewReader(supplement)))
 		l.check(err)
 	}
@@ -27,18 +27,18 @@ func mix(nodes []*learner) {
 func lossOfCluster(t *testing.T, o Options, size int, next source) float64 {
 	const rows, rounds = 4000, 10
 	o.Linear, o.Shared = true, true
-	var nodes []*learner
+	var servers []*learner
 	for range size {
-		nodes = append(nodes, newLearner(t, o))
-		nodes[len(nodes)-1].counts = nodes[0].counts
+		servers = append(servers, newLearner(t, o))
+		servers[len(servers)-1].counts = servers[0].counts
 	}
 	for range rounds {
-		for _, l := range nodes {
+		for _, l := range servers {
 			l.learnFrom(next, rows/rounds/size)
 		}
-		mix(nodes)
+		mix(servers)
 	}
-	return nodes[0].meanLoss(next)
+	return servers[0].meanLoss(next)
 }
 
 // visits returns a source whose truth is a noisy sum of the effects of some rare categories. Each is in several columns.

@@ -52,16 +52,16 @@ func stolenCards() source {
 
 func TestHistoryFindsStolenCards(t *testing.T) {
 	loss := func(o Options, size int) float64 {
-		nodes, next := cluster(t, o, size), stolenCards()
+		servers, next := cluster(t, o, size), stolenCards()
 		for range 10 {
-			for _, l := range nodes {
+			for _, l := range servers {
 				l.learnFrom(next, 600/size)
 			}
 			if size > 1 {
-				mix(nodes)
+				mix(servers)
 			}
 		}
-		return nodes[0].copied(false).meanLoss(next)
+		return servers[0].copied(false).meanLoss(next)
 	}
 	without := loss(Options{Linear: true}, 1)
 	for _, size := range []int{1, 3} {

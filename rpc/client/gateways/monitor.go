@@ -49,9 +49,9 @@ func (c *Client) ping(g *gateway) {
 
 	ctx, cancel := context.WithTimeout(c.ctx, pingLimit)
 	defer cancel()
-	result, reused, err := c.askStanding(ctx, g)
+	result, reused, err := c.askReadiness(ctx, g)
 	if reused && isDead(err) { // a dead old connection says nothing about a new one
-		result, _, err = c.askStanding(ctx, g)
+		result, _, err = c.askReadiness(ctx, g)
 	}
 
 	c.mu.Lock()
@@ -71,9 +71,9 @@ func (c *Client) ping(g *gateway) {
 	c.pinged = make(chan struct{})
 }
 
-// askStanding pings g for its readiness, and reports whether it reused the connection of an earlier ping. It waits on a reused
+// askReadiness pings g for its readiness, and reports whether it reused the connection of an earlier ping. It waits on a reused
 // connection only for silenceLimit.
-func (c *Client) askStanding(ctx context.Context, g *gateway) (result []byte, reused bool, err error) {
+func (c *Client) askReadiness(ctx context.Context, g *gateway) (result []byte, reused bool, err error) {
 	c.mu.Lock()
 	previous := g.conns[connections]
 	conn, err := g.connection(connections)

@@ -121,9 +121,9 @@ func (l listing) timeOf(v activity.Version) string {
 }
 
 // quality formats the main metric of a version, or "-" if there is none.
-func quality(figures map[string]float64) string {
+func quality(metrics map[string]float64) string {
 	for _, name := range []string{"accuracy", "mae", "mean_reward", "ndcg"} {
-		if x, ok := figures[name]; ok {
+		if x, ok := metrics[name]; ok {
 			return fmt.Sprintf("%s %.3g", name, x)
 		}
 	}

@@ -30,14 +30,14 @@ func chooseLabels(c *cli.Context, m *estimator.Model, k *examples.Knowledge) err
 
 // labelNames returns the names of the columns with a classifier's answer, with its best labels for --top, and for --probability.
 func (p *prediction) labelNames() []string {
-	figure := "score"
+	metric := "score"
 	if p.known.Probabilities || p.known.LogOdds {
-		figure = "probability"
+		metric = "probability"
 	}
 
-	names := []string{"prediction", figure}
+	names := []string{"prediction", metric}
 	for rank := 1; rank <= p.model.Top; rank++ {
-		names = append(names, fmt.Sprint("label_", rank), fmt.Sprint(figure, "_", rank))
+		names = append(names, fmt.Sprint("label_", rank), fmt.Sprint(metric, "_", rank))
 	}
 	for _, label := range p.model.Chosen {
 		names = append(names, "probability_of_"+label)
@@ -55,17 +55,17 @@ func (p *prediction) labelValues(a estimator.Answer) []any {
 		values = append(values, "", "")
 	}
 	for _, chosen := range a.Chosen {
-		values = append(values, p.figure(chosen))
+		values = append(values, p.metric(chosen))
 	}
 	return values
 }
 
 func (p *prediction) appendLabel(values []any, a estimator.Answer) []any {
-	return append(values, a.Label, p.figure(a))
+	return append(values, a.Label, p.metric(a))
 }
 
-// figure returns the probability of an answer, or its score if the model has no probabilities.
-func (p *prediction) figure(a estimator.Answer) float64 {
+// metric returns the probability of an answer, or its score if the model has no probabilities.
+func (p *prediction) metric(a estimator.Answer) float64 {
 	if p.known.LogOdds {
 		return display.Round(a.Share)
 	}

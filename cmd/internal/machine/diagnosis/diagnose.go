@@ -147,7 +147,7 @@ func transition(addr string, a answer) (what, do string) {
 func (o Observation) diagnoseAway(id string) (what, do string) {
 	addr := o.manifest.Roster[id].Address
 	if cause := o.Withdrawn()[addr]; cause != "" {
-		return withdrawal(addr, cause), awaitReturn
+		return withdrawal(addr, cause), awaitRejoin
 	}
 
 	switch a := o.answers[addr]; {

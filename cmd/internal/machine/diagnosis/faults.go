@@ -21,7 +21,7 @@ const (
 		"If a server has too many open files, raise its limit (ulimit -n, or LimitNOFILE for systemd)"
 	repairHungDisk = "repair the disk or the network volume of its state directory, or stop its machine"
 	restoreHolder  = "check the network and the disks of the other machines, and complete any upgrade. The copies then catch up by themselves"
-	awaitReturn    = "remove the cause, and the server returns by itself"
+	awaitRejoin    = "remove the cause, and the server returns by itself"
 )
 
 // Withdrawn returns the causes for which servers have withdrawn, by their addresses.
@@ -129,7 +129,7 @@ func (o Observation) faults() (faults []activity.Risk) {
 
 	withdrawn := o.Withdrawn()
 	for _, addr := range slices.Sorted(maps.Keys(withdrawn)) {
-		add(withdrawal(addr, withdrawn[addr]), awaitReturn)
+		add(withdrawal(addr, withdrawn[addr]), awaitRejoin)
 	}
 
 	// A model whose active servers share a machine has a risk of its own.

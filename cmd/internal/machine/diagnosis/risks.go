@@ -39,7 +39,7 @@ func Risks(ctx context.Context, c coord.Coordinator, clusters []Observation, sur
 	losses := assess(clusters, votersOf(survey), len(connected))
 	risks := activity.Distinct(activity.Faults(probes.readings), faults, losses)
 	for i, risk := range risks {
-		risks[i].Consequence = slices.Contains([]string{restoreMachines, restoreWithdrawn, awaitReturn}, risk.Remedy)
+		risks[i].Consequence = slices.Contains([]string{restoreMachines, restoreWithdrawn, awaitRejoin}, risk.Remedy)
 	}
 	return risks, nil
 }

@@ -245,12 +245,12 @@ func (p *Report) evaluate(w io.Writer, candidates []*training.Candidate) {
 
 // compare shows a line for each method, and one for the baseline.
 func (p *Report) compare(w io.Writer, candidates []*training.Candidate) {
-	figure, constant := "right", "the most frequent label"
+	metric, constant := "right", "the most frequent label"
 	if p.Type != "classifier" {
-		figure, constant = "RMSE", "the mean"
+		metric, constant = "RMSE", "the mean"
 	}
 	_, baseline := candidates[0].Score().Results()
-	lines := [][]string{{"method", figure, "time", ""}}
+	lines := [][]string{{"method", metric, "time", ""}}
 	place := 1 // the baseline's place in the ranking
 	for _, c := range candidates {
 		model, _ := c.Score().Results()

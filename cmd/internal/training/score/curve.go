@@ -92,7 +92,7 @@ func (s *Score) smooth() (points [][2]float64) {
 		}
 		// The first answers say little.
 		if rows >= min(window, 10) {
-			points = append(points, [2]float64{float64(total), s.figure(max(sum, 0), rows)})
+			points = append(points, [2]float64{float64(total), s.metric(max(sum, 0), rows)})
 		}
 	}
 	return points

@@ -153,8 +153,8 @@ func (s *Score) extend(one float64) {
 	s.curve[last].sum += one
 }
 
-// figure returns the accuracy or the RMSE of a number of rows, given their sum as in Score.model.
-func (s *Score) figure(sum float64, rows int) float64 {
+// metric returns the accuracy or the RMSE of a number of rows, given their sum as in Score.model.
+func (s *Score) metric(sum float64, rows int) float64 {
 	if rows == 0 {
 		return 0
 	}
@@ -191,11 +191,11 @@ func (r Result) MarshalJSON() ([]byte, error) {
 
 // Results returns the metrics of the model, and of the best constant answer: the most frequent label, or the mean.
 func (s *Score) Results() (model, baseline Result) {
-	model = Result{s.typ, s.Rows, s.figure(s.model, s.Rows), s.off / float64(max(s.Rows, 1))}
-	baseline = Result{s.typ, s.Rows, s.figure(s.baseline, s.Rows), s.baselineOff / float64(max(s.Rows, 1))}
+	model = Result{s.typ, s.Rows, s.metric(s.model, s.Rows), s.off / float64(max(s.Rows, 1))}
+	baseline = Result{s.typ, s.Rows, s.metric(s.baseline, s.Rows), s.baselineOff / float64(max(s.Rows, 1))}
 	for label, n := range s.Labels {
 		if s.constant == nil || label == s.constant.Label {
-			baseline.Main = max(baseline.Main, s.figure(float64(n), s.Rows))
+			baseline.Main = max(baseline.Main, s.metric(float64(n), s.Rows))
 		}
 	}
 	return model, baseline
@@ -227,7 +227,7 @@ func (s *Score) latest() float64 {
 		sum += s.curve[i].sum
 		rows += s.curve[i].rows
 	}
-	return s.figure(sum, rows)
+	return s.metric(sum, rows)
 }
 
 // worst returns the most frequent mistakes.

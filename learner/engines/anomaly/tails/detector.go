@@ -30,14 +30,14 @@ type Detector struct {
 	third   bool // whether the edition is 3 or later
 	supplement
 
-	node    uint64   // per-server seed of the random numbers
+	server  uint64   // per-server seed of the random numbers
 	rescale float64  // the number of rows from which the scales in the sample are outdated
 	saved   *scaling // the scaling of a loaded model, until the sample changes
 }
 
 // NewDetector returns an empty detector, which includes the columns in its model. The servers of a
 // cluster must have different names.
-func NewDetector(node string, c *columns.Table) *Detector {
+func NewDetector(server string, c *columns.Table) *Detector {
 	m := &Detector{
 		supplement: newSupplement(),
 		columns:    c,
@@ -45,7 +45,7 @@ func NewDetector(node string, c *columns.Table) *Detector {
 		series:     newTable(usualSeries, stream.updates, shared.Kind[stream]{Merge: mergeStreams, Append: appendStream, Read: readStream}),
 		keys:       newTable(usualKeys, profile.updates, shared.Kind[profile]{Merge: mergeProfiles, Append: appendProfile, Read: readProfile}),
 		values:     newValues(),
-		node:       uint64(hash(0, []byte(node), nil)),
+		server:     uint64(hash(0, []byte(server), nil)),
 	}
 	m.budget = newBudget(m.series.index, m.keys.index, m.values.index, m.supplement.shares()...)
 

@@ -40,7 +40,7 @@ type tested struct {
 }
 
 // detector returns a detector with the columns that a JSON object declares.
-func detector(t failer, node, declared string) *tested {
+func detector(t failer, server, declared string) *tested {
 	t.Helper()
 	cfg, err := config.Parse([]byte(`{"columns": ` + declared + `}`))
 	if err != nil {
@@ -50,7 +50,7 @@ func detector(t failer, node, declared string) *tested {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &tested{Detector: NewDetector(node, columns.New(list)), t: t, now: start}
+	return &tested{Detector: NewDetector(server, columns.New(list)), t: t, now: start}
 }
 
 func plain(t failer) *tested { return detector(t, "node", "{}") }

@@ -29,7 +29,7 @@ type Model struct {
 	sample sample
 	budget retention.Budget
 
-	node    uint64  // per-server seed of the random numbers
+	server  uint64  // per-server seed of the random numbers
 	rescale float64 // the number of data from which the scales in the sample are outdated
 }
 
@@ -37,12 +37,12 @@ type Model struct {
 var allData = []byte{}
 
 // New returns an empty model. The servers of a cluster must have different names.
-func New(node string) *Model {
+func New(server string) *Model {
 	m := &Model{
 		series: newTable(usualSeries, series.updates, shared.Kind[series]{Merge: mergeSeries, Append: appendSeries, Read: readSeries}),
 		keys:   newTable(usualKeys, key.updates, shared.Kind[key]{Merge: mergeKeys, Append: appendKey, Read: readKey}),
 		values: newValues(),
-		node:   uint64(hash(0, []byte(node), nil)),
+		server: uint64(hash(0, []byte(server), nil)),
 	}
 	m.budget = newBudget(m.series.index, m.keys.index, m.values.index)
 	return m
@@ -95,7 +95,7 @@ func (m *Model) Learn(d *datum.Datum, now time.Time, s *Scratch) float64 {
 	if odd > 0 {
 		own.odd.add(odd)
 	}
-	m.sample.add(s.features, n, random(m.node, n))
+	m.sample.add(s.features, n, random(m.server, n))
 	m.learnKeys(d, s)
 	if n >= m.rescale {
 		m.scaleSample(s)
@@ -107,8 +107,8 @@ func (m *Model) Learn(d *datum.Datum, now time.Time, s *Scratch) float64 {
 func IsPoint(d *datum.Datum) bool { return len(d.Nums) == 1 && len(d.Strings)+len(d.Binaries) == 0 }
 
 // random returns the n-th random number of a server, between 0 and 1.
-func random(node uint64, n float64) float64 {
-	return (float64(mixed(node^uint64(n)*0x9e3779b97f4a7c15)>>11) + 0.5) / (1 << 53)
+func random(server uint64, n float64) float64 {
+	return (float64(mixed(server^uint64(n)*0x9e3779b97f4a7c15)>>11) + 0.5) / (1 << 53)
 }
 
 // scaleSample updates the scales of the features in the sample.

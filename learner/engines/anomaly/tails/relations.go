@@ -97,7 +97,7 @@ func (m *Detector) learnRelations(o *observation, all float64, s *Scratch) {
 
 	for _, c := range o.comparisons {
 		crowded := m.relations.Find(s.id(c.name)) < 0 && len(m.relations.IDs()) >= maxRelations
-		if crowded && random(^m.node, all) > 1.0/admission {
+		if crowded && random(^m.server, all) > 1.0/admission {
 			continue
 		}
 
@@ -114,7 +114,7 @@ func (m *Detector) learnRelations(o *observation, all float64, s *Scratch) {
 			own.odd.record(c.odd)
 		}
 		if !c.faulty {
-			s.numeric.at, s.numeric.priority = seen, priority(seen, random(m.node+uint64(c.name), seen))
+			s.numeric.at, s.numeric.priority = seen, priority(seen, random(m.server+uint64(c.name), seen))
 			offer(p, s.numeric)
 		}
 		if fitOf(p).isOutdated(seen) {

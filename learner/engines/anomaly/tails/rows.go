@@ -105,7 +105,7 @@ func (m *Detector) learnRow(o *observation, s *Scratch) float64 {
 		own.odd.record(newOddness(distance, 0))
 	}
 	if !o.faulty {
-		m.sample.add(s.features, n, random(m.node, n))
+		m.sample.add(s.features, n, random(m.server, n))
 	}
 	m.learnRelations(o, n, s)
 	m.learnIncidents(o)

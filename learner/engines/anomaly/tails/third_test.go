@@ -18,10 +18,10 @@ import (
 )
 
 // third returns a detector of edition 3.
-func third(t failer, node string) *tested {
-	m := detector(t, node, `{"secret": "ignored"}`)
+func third(t failer, server string) *tested {
+	m := detector(t, server, `{"secret": "ignored"}`)
 	m.columns.Edition = edition.Third
-	m.Detector = NewDetector(node, m.columns)
+	m.Detector = NewDetector(server, m.columns)
 	return m
 }
 

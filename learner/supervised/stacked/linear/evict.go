@@ -43,7 +43,7 @@ func (m *Models) fixedBytes() int {
 
 // Cutoff returns the lowest rank that lets Evict free the given bytes. A feature that only this
 // server knows counts once for each of the given number of servers.
-func (m *Models) Cutoff(bytes, nodes int) (cutoff Rank) {
+func (m *Models) Cutoff(bytes, servers int) (cutoff Rank) {
 	sizes, fixed := make([]int, 1<<(31-rankShift)), m.fixedBytes()
 	for id := uint32(1); int(id) <= m.index.Len(); id++ {
 		size := fixed + len(m.index.Name(id))
@@ -51,7 +51,7 @@ func (m *Models) Cutoff(bytes, nodes int) (cutoff Rank) {
 			size += 4 * int(m.tables[0].spans[id].n)
 		}
 		if m.changes.own(id) {
-			size *= nodes
+			size *= servers
 		}
 		if r, ok := m.rank(id); ok {
 			sizes[r] += size
