@@ -135,8 +135,8 @@ func BenchmarkGoalClassifyWhileTraining(b *testing.B) {
 			took[i] = time.Since(began)
 		}
 		slices.Sort(took)
-		goal.Ratio("p50 of classify in ms, "+situation, took[len(took)/2].Seconds()*1000)
-		goal.Ratio("p99 of classify in ms, "+situation, took[len(took)*99/100].Seconds()*1000)
+		goal.Report("p50 of classify in ms, "+situation, took[len(took)/2].Seconds()*1000)
+		goal.Report("p99 of classify in ms, "+situation, took[len(took)*99/100].Seconds()*1000)
 	}
 	for _, batch := range []int{1, 100, 10_000} {
 		ctx, stop := context.WithCancel(b.Context())

@@ -54,8 +54,8 @@ func BenchmarkGoalClusterCall(b *testing.B) {
 		}
 
 		goal.Median(b, "CPU time of "+method+" by HTTP, three machines / one server", ratios, 2.2)
-		goal.Ratio("calls of "+method+" in a second, one server", slices.Sorted(slices.Values(ownRates))[turns/2])
-		goal.Ratio("the same, three machines on the same processors", slices.Sorted(slices.Values(sharedRates))[turns/2])
+		goal.Report("calls of "+method+" in a second, one server", slices.Sorted(slices.Values(ownRates))[turns/2])
+		goal.Report("the same, three machines on the same processors", slices.Sorted(slices.Values(sharedRates))[turns/2])
 	}
 }
 
@@ -89,8 +89,8 @@ func BenchmarkGoalClusterAtRest(b *testing.B) {
 		time.Sleep(settling)
 		idle, _ := during(resting, func() {})
 		ratios = append(ratios, idle/empty)
-		goal.Ratio("percent of a core for a machine without models", empty)
-		goal.Ratio("the same with ten idle models", idle)
+		goal.Report("percent of a core for a machine without models", empty)
+		goal.Report("the same with ten idle models", idle)
 		for _, name := range models {
 			harness.ExpectOutput(b, 0, "", "model", "delete", name, "--yes")
 		}
@@ -105,7 +105,7 @@ func BenchmarkGoalClusterAtRest(b *testing.B) {
 			cluster[0].Answers(b, "/v1/"+name+"/train", smallExamples(random, 1), http.StatusOK, "1")
 		}
 	})
-	goal.Ratio("percent of a core for a machine whose ten models each get an update a second", busy)
+	goal.Report("percent of a core for a machine whose ten models each get an update a second", busy)
 	goal.AtMost(b, "MB that a machine writes in an hour for each of them", written/float64(len(models)), 40)
 }
 

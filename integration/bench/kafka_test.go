@@ -48,7 +48,7 @@ func BenchmarkGoalKafka(b *testing.B) {
 		return c.Committed(b, topic.Name) == clickRows
 	})
 	own, servers := harness.CPU(b, consumer.Process.Pid).Total()/clickRows, harness.CPU(b, s.Process.Pid).Total()/clickRows
-	goal.Ratio("consumer's CPU time for a click record, in µs", float64(own)/1000)
+	goal.Report("consumer's CPU time for a click record, in µs", float64(own)/1000)
 	goal.Share(b, "the same as a share of the server's", float64(own)/float64(servers), max(0.33, float64(10*time.Microsecond)/float64(servers)))
 
 	s.Stop(b)
@@ -60,7 +60,7 @@ func BenchmarkGoalKafka(b *testing.B) {
 		write()
 		time.Sleep(3 * time.Second)
 	}
-	goal.Ratio("consumer's resident MB", float64(before)/(1<<20))
+	goal.Report("consumer's resident MB", float64(before)/(1<<20))
 	goal.Share(b, "growth of its memory in 30 s without a server", float64(harness.Memory(b, consumer.Process.Pid))/float64(before)-1, 0.1)
 }
 
@@ -144,6 +144,6 @@ func BenchmarkGoalTopicJoin(b *testing.B) {
 	writeAll(b, clicks, 4, len(clicked), first.Add(time.Minute), func(i int) []byte { return fmt.Appendf(nil, `{"id":"view-%d"}`, clicked[i]) })
 	plain := harness.CPU(b, learnAll(b, c, labeled, clickRows).Process.Pid).Total()
 	joined := harness.CPU(b, learnAll(b, c, views, clickRows, "--outcomes", clicks.Name, "--on", "id", "--within", "10m", "--otherwise", "no").Process.Pid).Total()
-	goal.Ratio("consumer's CPU time for a joined event, in µs", float64(joined/clickRows)/1000)
+	goal.Report("consumer's CPU time for a joined event, in µs", float64(joined/clickRows)/1000)
 	goal.AtMost(b, "the same over that for a labeled record", float64(joined)/float64(plain), 2)
 }

@@ -43,7 +43,7 @@ func BenchmarkGoalScalingAtEqualError(b *testing.B) {
 				b.Run(fmt.Sprint(n), func(b *testing.B) {
 					together := newTeam(s, startLearners(b, config, n)...).reach(alone)
 					what := fmt.Sprintf("speed-up of %d servers at a log loss of %.4f on %s (%v; alone %v)", n, alone.loss, s.name, together, alone)
-					goal.Ratio(what, alone.busiest/together.busiest)
+					goal.Report(what, alone.busiest/together.busiest)
 				})
 			}
 		})

@@ -60,7 +60,7 @@ func scaling(b *testing.B, s source, n int) {
 		latest = learnTogether(b, s, 3, n)
 		what := fmt.Sprintf("speed-up of %d servers on %s (%v)", n, s.name, latest)
 		if n != 8 {
-			goal.Ratio(what, latest.speedUp())
+			goal.Report(what, latest.speedUp())
 			return
 		}
 		goal.AtLeast(b, what, latest.speedUp(), s.speedUp)

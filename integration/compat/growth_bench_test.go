@@ -79,8 +79,8 @@ func BenchmarkGoalGrowth(b *testing.B) {
 		}
 		usual, large := cost(10), cost(100)
 		large.compare(b, "a machine", 10, "models", usual)
-		goal.Ratio("percent of a core for 100 models with an update a second each", 100*large.seconds)
-		goal.Ratio("MB of these", large.megabytes)
+		goal.Report("percent of a core for 100 models with an update a second each", 100*large.seconds)
+		goal.Report("MB of these", large.megabytes)
 	})
 }
 

@@ -42,7 +42,7 @@ func BenchmarkGoalOverload(b *testing.B) {
 		secondHalf := d.peakMemory(overloadTime / 2)
 		loading.Wait()
 
-		goal.Ratio("calls per second at best", best)
+		goal.Report("calls per second at best", best)
 		goal.AtLeast(b, "share of the best rate that is answered under three times that load", answered/best, 0.7)
 		goal.AtMost(b, "withdrawals under overload", d.loggedWithdrawals(), 0)
 		goal.AtMost(b, "peak memory under overload, relative to before", max(firstHalf, secondHalf)/before, 2)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord/records/manifest"
 	"github.com/jubatus/jubatus-go/learner/disk/modelfile"
+	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/rpc/wire/positions"
 )
 

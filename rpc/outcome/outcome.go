@@ -15,7 +15,7 @@ import (
 	"sync"
 )
 
-//go:generate go run ./generate
+//go:generate go run ./internal/generate
 
 // Effect is how much of a failed call was executed.
 type Effect int

@@ -68,8 +68,8 @@ func AtLeast(t testing.TB, what string, got, limit float64) {
 	report(t, what, fmt.Sprintf("%.2f", got), fmt.Sprint("at least ", limit), got >= limit)
 }
 
-// Ratio prints a ratio that has no goal, in the same format as those that have one.
-func Ratio(what string, got float64) {
+// Report prints a ratio that has no goal, in the same format as those that have one.
+func Report(what string, got float64) {
 	fmt.Printf("\ngoal %-6s %10.2f  %-14s %s\n", "none", got, "", what)
 }
 

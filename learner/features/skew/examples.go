@@ -52,7 +52,7 @@ func readColumn(d *mpack.Decoder) engine.ColumnSummary {
 func ReadValues(d *mpack.Decoder) []engine.Frequency {
 	return mpack.List(d, func(d *mpack.Decoder) engine.Frequency {
 		d.ArrayOf(2)
-		return engine.Frequency{d.String(), float64(d.Uint64())}
+		return engine.Frequency{Text: d.String(), Count: float64(d.Uint64())}
 	})
 }
 

@@ -15,8 +15,8 @@ import (
 
 // The output files, relative to the folder of package outcome.
 const (
-	pythonFile = "../../../rpc/python/jubatus/common/_outcomes.py"
-	pageFile   = "../../../docs/errors.md"
+	pythonFile = "../python/jubatus/common/_outcomes.py"
+	pageFile   = "../../docs/errors.md"
 )
 
 func main() {
