@@ -23,7 +23,7 @@ type Machine struct {
 	inner   int        // a process in the namespace
 	space   string     // the namespace's name in /proc
 	Port    string     // the network's end of the virtual cable
-	Cable   string     // the machine's end
+	Cable   string     // the machine's end of the virtual cable
 	Started []*Program // the programs that Start has started, in order
 }
 

@@ -10,7 +10,7 @@ import (
 // run is what the method needs, besides the points, to find the same clusters again.
 type run struct {
 	fresh  uint64         // the number of points in the first level; later ones follow them
-	random mt19937.Source // the generator's state before the run
+	random mt19937.Source // the random generator's state before the clusters were computed
 }
 
 // present returns the state of a run that begins now.

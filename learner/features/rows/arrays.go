@@ -14,7 +14,7 @@ import (
 func (r *Reader) readGroup(values []value, row *Row) error {
 	array := values[0].key.Array
 	r.group = r.group[:0]
-	numbers, names, integers := 0, 0, 0 // among the elements
+	numbers, names, integers := 0, 0, 0 // how many elements of each sort the group has
 	for i := range values {
 		v := &values[i]
 		if v.key == array {

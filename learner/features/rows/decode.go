@@ -30,12 +30,12 @@ type Reader struct {
 	keys     keys
 	splitter splitter
 
-	// The values of a datum in its order: those that are typed, and those that are not yet.
+	// The current datum's values in its order. numbers and categories are typed already, and values are not.
 	numbers    []Number
 	categories []Category
 	values     []value
 
-	numberOrder, categoryOrder, valueOrder []int32 // of the previous datum
+	numberOrder, categoryOrder, valueOrder []int32 // the permutations that sorted the previous datum
 	ordered, group                         []value
 }
 
@@ -45,7 +45,7 @@ func NewReader(s *Source) *Reader { return &Reader{keys: keys{source: s, declara
 // value is a value as it was sent.
 type value struct {
 	key    *Key
-	text   []byte // of a number: its digits if it was a long integer
+	text   []byte // a string, or the digits of a long integer
 	number float64
 	form   form
 }
@@ -108,7 +108,7 @@ func (r *Row) print() (h uint64) {
 	return h
 }
 
-// printOfDates returns the part of print for the dates that are also strings. The print decides the order in which a call is
+// printOfDates returns the part of Row.Print for the dates that are also strings. Print decides the order in which a call is
 // learned, which must not depend on how a time is written.
 func (r *Row) printOfDates() (h uint64) {
 	for _, key := range r.dates {
@@ -129,7 +129,7 @@ func (r *Row) printOfDates() (h uint64) {
 	return h
 }
 
-// readValues types the values that have not taken the shortcut.
+// readValues types the values that the fast path in shortcuts.go has not read.
 func (r *Reader) readValues(call *engine.Call, row *Row) (err error) {
 	r.ordered = arrange(r.ordered, r.values, &r.valueOrder, func(a, b value) int {
 		if a.key != b.key {
@@ -215,7 +215,7 @@ func (r *Reader) decodeList(from *mpack.Reader, f form, previous *Key, row *Row)
 	return previous, nil
 }
 
-// long is the size from which on an integer is taken for an id, whose digits must be kept.
+// Integers of at least the magnitude long are taken for ids, whose digits must be kept.
 const long = 1e15
 
 // decode reads a pair in any encoding, and returns its key.

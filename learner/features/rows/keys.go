@@ -66,16 +66,16 @@ func NewSource(d Declarations) *Source {
 type Key struct {
 	Hash uint64
 
-	// Column is where a model caches the key's column, and Stamp for which state of the model.
+	// A model caches the index of the key's column in Column. Stamp says for which state of the model that is valid.
 	Stamp  uint64
 	Column int32
 
 	kind    cell.Kind
-	guessed bool  // whether values that do not fit the kind are read as if there were none
+	guessed bool  // if set, values that do not fit the kind are read as if the key had no declaration
 	usual   uint8 // has a bit for each form in which values may take the shortcut
-	size    uint8 // of the start of a pair with this key, if that fits into prefix; otherwise 0
+	size    uint8 // the bytes in prefix, or 0 if the encoded key does not fit there
 
-	prefix, mask [2]uint64 // that start in MessagePack, and its bits
+	prefix, mask [2]uint64 // how an encoded pair with this key begins, and the mask of these bytes
 	next         *Key      // the key that followed this one last time
 
 	Name string
@@ -106,16 +106,16 @@ func (k *Key) HasHistory() bool { return k.history }
 // successor of the previous key first.
 type keys struct {
 	source       *Source
-	declarations *Declarations // by which the keys were made
+	declarations *Declarations // the declarations that the known keys follow
 	byName       map[string]*Key
-	bytes        int    // of the names and their Keys
+	bytes        int    // the memory of the names and their Keys
 	sparse       []*Key // see sparseKeys; nil until that is called
 	history      bool   // whether a key has a history
 	start        Key    // precedes the first key of a datum
 }
 
 const (
-	keyBytes = 192     // besides the name
+	keyBytes = 192     // the bytes of a Key without its name
 	keptKeys = 1 << 23 // bytes
 )
 

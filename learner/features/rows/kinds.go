@@ -129,7 +129,7 @@ func (v *value) read() (float64, bool) {
 	return cell.Point.Read(v.text)
 }
 
-// digits returns those of a long integer, and nil for any other value.
+// digits returns the digits of a long integer, and nil for any other value.
 func (v *value) digits() []byte {
 	if v.form == numberForm {
 		return v.text

@@ -13,7 +13,7 @@ const (
 	maxPassage = 1024 // bytes; the rest of a text has no n-grams, which bounds their cost
 	shortText  = 200  // characters; the share of the n-grams falls in longer texts, which have enough words
 
-	// passageStart is like a word before the first one, which thus has a pair of its own.
+	// passageStart stands before the first word of a text, so that this word also forms a pair.
 	passageStart = "^ "
 )
 
@@ -27,7 +27,7 @@ type NGrams struct {
 	Pairs, Sequences Span
 	Share            float32 // 1 in a short text, and less in a longer one
 
-	passage []byte // of which all are parts
+	passage []byte // the normalized text that contains all these n-grams
 }
 
 // Span delimits some words of a row.
@@ -46,7 +46,7 @@ func (g *NGrams) WordOf(sequence []byte) []byte {
 	return word
 }
 
-// addNGrams adds those of a text to the row.
+// addNGrams adds a text's n-grams to the row.
 func (s *splitter) addNGrams(key *Key, text []byte, share float32) error {
 	s.passage = passage{text: append(s.passage.text[:0], passageStart...)}
 	s.Split(text, &s.passage)
@@ -83,7 +83,7 @@ func (s *splitter) addPairs(passage []byte) {
 	}
 }
 
-// addSequences adds those of each word in a passage. The spaces around a word count as its characters, so that
+// addSequences adds the character sequences of each word in a passage. The spaces around a word count as characters, so that
 // its beginning and its ending are known as such.
 func (s *splitter) addSequences(passage []byte) {
 	before := len(passageStart) - 1
@@ -136,7 +136,7 @@ func isUnspaced(word []byte) bool {
 // without spaces is one word here.
 type passage struct {
 	text     []byte
-	unspaced bool // whether the last word is such a run
+	unspaced bool // whether the last word is in a script without spaces
 }
 
 // Full implements words.Sink.

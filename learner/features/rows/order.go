@@ -2,8 +2,8 @@ package rows
 
 import "slices"
 
-// arrange returns a sorted copy of some values in the memory of out. It tries the order of the previous
-// ones first, because most data have the same keys.
+// arrange returns a sorted copy of in, using the memory of out. It first tries order, the permutation that sorted the previous
+// datum, because most data have the same keys.
 func arrange[T any](out, in []T, order *[]int32, compare func(a, b T) int) []T {
 	out = slices.Grow(out[:0], len(in))[:len(in)]
 	if len(*order) == len(in) {

@@ -23,17 +23,17 @@ type Row struct {
 	Cells      []Cell // all other values, and the words of categories that have several
 	Words      []Word
 	Elements   []Element
-	NGrams     []NGrams // of the texts whose columns have that option
+	NGrams     []NGrams // one for each text whose column declares n-grams
 
-	Weight  float64 // of the example; 1 unless a column states it
+	Weight  float64 // the example's weight; 1 unless a column states it
 	Print   uint64  // a hash of the values
 	Encoded []byte  // the datum
 	Limit   uint64  // the bytes that the model may have while it learns the row; 0 means any
 	Batch   uint64  // how many examples have arrived together with it; 0 if it is learned like a call of its own
-	Memo    []byte  // what the model has noted when it predicted the row, if it has
+	Memo    []byte  // what the model noted when it predicted the row; empty if it did not
 
 	HasIDs   bool // whether it has a column with a history
-	Extended bool // whether Extend has added the numbers that describe that
+	Extended bool // whether Extend has added the numbers that describe the ids' histories
 
 	// Features are the numbers that a Lookahead has found for the categories, with 0 for the others. They
 	// are valid only while the model has that Numbering, which is 0 if there are none.
@@ -54,33 +54,33 @@ type Number struct {
 	Key    *Key
 	X      float64
 	Offset int32 // of a time's zone, in seconds
-	digits int32 // of a long integer: their index among the row's strings, plus 1
+	digits int32 // for a long integer, the index of its digits in Row.strings, plus 1
 	Time   bool
-	Zoned  bool // of a time: whether the value has set Offset, rather than its column or the default
+	Zoned  bool // whether a time's Offset comes from its text, and not from its column or the default
 	Quoted bool // whether it was a string
 	Coded  bool // whether it is also a category, whatever the model has seen
 }
 
-// Category is a value that is one of some strings.
+// Category is a short string, which models treat as one of a set of possible values.
 type Category struct {
 	Key  *Key
-	Hash uint64 // of its words. That of a single word is the word's
+	Hash uint64 // the hash of its words; for a single word, that word's hash
 	Text []byte
 }
 
 // Cell is a text, a set, a vector, a binary value, or the words of a category.
 type Cell struct {
-	Key *Key // for sets and vectors, that of the array
+	Key *Key // for a set or vector, the array's key without indexes
 	// Kind is cell.Ignored for a value that a declaration drops.
 	Kind cell.Kind
 	// From and To delimit the words, or the elements of a vector.
 	From, To int
-	Length   float64  // of a vector, Euclidean
-	Members  [][]byte // of a set, in ascending order
+	Length   float64  // a vector's Euclidean norm
+	Members  [][]byte // a set's strings, in ascending order
 	// Ambiguous marks a set of numbers that the row also has as separate columns. A model takes one of
 	// the two readings. Quoted reports whether they were strings.
 	Ambiguous, Quoted bool
-	NGramShare        float32 // that of the text's NGrams, or 0 if it has none
+	NGramShare        float32 // a text's NGrams.Share, or 0 if it has no n-grams
 }
 
 // Word is a word of a cell, with how often it occurs there.

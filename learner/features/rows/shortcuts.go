@@ -11,7 +11,7 @@ import (
 
 // This file reads the most frequent values in one step: plain numbers and names whose keys are expected.
 
-// Codes of MessagePack. That of a short raw has the length added.
+// MessagePack's type codes. A short raw string adds its length to shortRawCode.
 const float64Code, shortRawCode = 0xcb, 0xa0
 
 // window is as long as any pair that takes a shortcut, so that its bounds are checked once.
@@ -98,7 +98,7 @@ func skipShort(b []byte, n int, f form) (size, taken int) {
 	return size, taken
 }
 
-// reserved has a bit for the initials of booleans and missing values.
+// reserved has a bit for each first letter of words such as true, false and null, which must not take the shortcut.
 const reserved uint32 = 1<<('f'%32) | 1<<('n'%32) | 1<<('t'%32)
 
 // isPlainWord reports whether the bytes of a little-endian word that a mask selects are a small letter, and

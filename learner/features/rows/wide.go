@@ -6,7 +6,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cell"
 )
 
-// A borrowed row shares its categories, so these functions change a copy of them.
+// A row may share its categories with a copy of it, so these functions replace the slice instead of changing it.
 
 // ReadWideNumbers makes numbers of the categories in full-width digits whose columns have mostly numbers. Without a
 // declaration, only a model knows these columns.
@@ -47,7 +47,7 @@ func (r *Row) ChooseDates(hasStrings func(*Key) bool) {
 	r.dates = nil
 }
 
-// dropWords removes those that a category has if a point or a sign divides it.
+// dropWords removes the words of a key's category, which has some if a point or a sign divides it.
 func (r *Row) dropWords(key *Key) {
 	r.Cells = slices.DeleteFunc(r.Cells, func(c Cell) bool { return c.Key == key && c.Kind == cell.Category })
 }

@@ -16,12 +16,12 @@ type splitter struct {
 
 	seed   uint64 // the hash of the cell's key
 	phrase uint64 // the hash of its words in their order
-	first  int    // of its words in the row
+	first  int    // the index of the cell's first word in the row
 	steps  int
 	ended  error
 
-	// slots is a hash table of the cell's words. It has their numbers, which continue from cell to
-	// cell, so that it never needs to be cleared. The first word has the number base+1.
+	// slots is a hash table with the serial numbers of the cell's words, which begin at base+1. Smaller numbers are from
+	// earlier cells and count as free slots, so the table never needs to be cleared.
 	slots []uint64
 	base  uint64
 

@@ -11,7 +11,7 @@ import (
 // unseen finds categories that no example had. Ids are always new, so in a column of many different values, an
 // unseen one counts only if it also has another form than the learned ones.
 func unseen(c *column, _ *queries) *Finding {
-	const fewestForms = 4 // learned values, to show what the others look like
+	const fewestForms = 4 // learned values that it takes to know what the other values look like
 	e := c.examples
 	few := coverage(e) >= 0.9
 	if c.stepwise || !few && len(e.Frequent) < fewestForms {

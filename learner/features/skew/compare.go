@@ -37,8 +37,8 @@ func (f Finding) String() string { return fmt.Sprintf("%s: %s", printable(f.Key)
 const (
 	maxFindings = 32
 
-	fewestQueries = 16  // for any finding
-	variedQueries = 100 // different ones, for a finding about a distribution
+	fewestQueries = 16  // the queries that any finding needs
+	variedQueries = 100 // the distinct queries that a finding about a distribution needs
 
 	// grossShare is the share of the queries that must differ. It is below a half, so that one of two callers is noticed.
 	grossShare = 0.35
@@ -47,7 +47,7 @@ const (
 // rule returns a finding without a key, or nil.
 type rule func(c *column, q *queries) *Finding
 
-// rules has the more specific ones first.
+// rules lists the more specific rules first.
 var rules = []rule{missing, otherKind, otherZone, unseen, outOfRange, constant, otherScale}
 
 // compare returns at most one finding for each column, in the order of the keys.

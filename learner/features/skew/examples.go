@@ -14,7 +14,7 @@ import (
 // columnFields is the number of fields of a column in the result of get_columns, without the optional ones.
 const columnFields = 8
 
-// fewestExamples is the number of values from which on a column is compared.
+// fewestExamples is how many values a column must have learned to be compared.
 const fewestExamples = 100
 
 // maxColumns limits a comparison to the most frequent columns, and so bounds its time and memory.
@@ -38,7 +38,7 @@ func readExamples(result []byte) (columns []engine.ColumnSummary, keys map[strin
 
 func readColumn(d *mpack.Decoder) engine.ColumnSummary {
 	d.ArrayOf(columnFields)
-	e := engine.ColumnSummary{Key: d.String(), OtherKinds: 0.5} // the kind is that of most values
+	e := engine.ColumnSummary{Key: d.String(), OtherKinds: 0.5} // get_columns only shows that most values have the kind
 	e.Kind, _ = cell.KindNamed(d.String())
 	d.Skip() // declared
 	e.Count = float64(d.Uint64())

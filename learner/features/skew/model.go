@@ -10,7 +10,7 @@ import (
 
 // Model gives access to what a model knows about its examples. Its functions lock the model themselves.
 type Model struct {
-	Config   func() *config.Value        // returns a valid one with the present declarations
+	Config   func() *config.Value        // returns the model's configuration with the present declarations
 	Columns  func() ([]byte, error)      // returns the result of get_columns without optional fields
 	Describe func(*engine.ColumnSummary) // nil unless the engine is a Describer
 }

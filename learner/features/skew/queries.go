@@ -19,7 +19,7 @@ type queries struct {
 	distinct map[uint64]bool    // the hashes of the rows
 	columns  map[string]*column // only those that are compared
 	learned  map[string]bool    // all keys of the model
-	unknown  map[string]int     // the number of values of some other keys
+	unknown  map[string]int     // for some keys that the model lacks, the number of their values
 }
 
 // column has the values of a key in the order of the queries, one for each.
@@ -30,10 +30,10 @@ type column struct {
 
 	numbers    []float64
 	categories []category
-	offsets    []int32 // of the times that have one, unless the column has a zone
+	offsets    []int32 // the UTC offsets in the times; none if the column declares a zone
 
 	misfits int    // values of another kind than the examples'
-	misfit  string // describes the first of them
+	misfit  string // describes the first misfit
 
 	stuck    bool // caches isStuck during a comparison
 	stepwise bool // whether it keeps a value for many queries and then changes, as the current month does

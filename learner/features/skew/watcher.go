@@ -34,7 +34,7 @@ type Watcher struct {
 	comparing sync.Mutex // guards the remaining fields
 	history   history
 	position  uint64    // the number of queries at the last comparison
-	lastQuery time.Time // when a comparison first had that position
+	lastQuery time.Time // when a comparison last found new queries
 	lines     *rate.Limiter
 }
 

@@ -11,7 +11,7 @@ const (
 	// windowQueries is how many of the latest queries are compared with the examples.
 	windowQueries = 256
 
-	// A window advances by segments, each of which ends at either limit.
+	// A window advances by segments. A segment ends when it has its share of the queries, or too many bytes.
 	segments       = 8
 	segmentQueries = windowQueries / segments
 	segmentBytes   = 256 << 10
@@ -19,7 +19,7 @@ const (
 
 // window keeps the latest queries. It only copies their bytes, because decoding would delay the calls.
 type window struct {
-	ring   [segments + 1]segment // with the one that is being filled
+	ring   [segments + 1]segment // includes the segment that is being filled
 	filled uint64                // the number of complete segments so far
 	total  uint64                // the number of queries so far
 }
@@ -30,7 +30,7 @@ type segment struct {
 	queries int
 }
 
-// call has some successive data in a segment. The last ones may be cut off, or followed by other arguments.
+// call locates the data of one call in a segment. The last data may be cut off, or followed by other arguments.
 type call struct{ from, to, queries int }
 
 // add keeps the beginning of n encoded data, and reports whether that has completed a segment.

@@ -36,8 +36,8 @@ type columnDelays struct {
 	delay.Detector
 }
 
-// switches returns how often the dates of a column have been hidden or shown again. Such a column has no vectors, so the negated
-// count takes the place of their shortest size. MIX keeps the minimum of that field, and so the latest decision.
+// switches returns how often the dates of a column have been hidden or shown again. The count is stored negated in e.shortest,
+// which only vectors use otherwise. MIX keeps the minimum of that field, so the server with the most switches prevails.
 func (e *extent) switches() float64 { return max(-e.shortest, 0) }
 
 // datesHidden reports whether the experts must not see the dates of a column.

@@ -37,8 +37,8 @@ func (k *Knowledge) declaredPositions(t *table.Table) (columns []int) {
 		return known
 	}
 
-	// A model without a label may have taken its names from a row of data. Any other names are from a header,
-	// and a further column is then more likely a mistake.
+	// The model may have learned a file without a header if it knows one of the positional names, or has no label column.
+	// If it has learned from a header instead, a surplus column in this table is more likely a mistake.
 	learnedUnnamed := k.target() < 0 || slices.ContainsFunc(names, isKnown)
 	surplus := learnedUnnamed && len(names) > len(k.declared)
 

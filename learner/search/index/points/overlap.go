@@ -7,8 +7,8 @@ import (
 	"github.com/jubatus/jubatus-go/learner/kernels/topk"
 )
 
-// Overlapping appends all rows whose cosine with a vector is above 0, in any order. It is for a column
-// of cosines whose features are all plain, and a vector in which none repeats.
+// Overlapping appends all rows whose cosine with a vector is above 0, in any order. The column must use the cosine and have
+// only features that are compared by their values alone (plain ones). No feature of v may occur twice.
 func (c *Column) Overlapping(dst []topk.Match, v *fv.Vector) []topk.Match {
 	const noise = 1e-7 // the rounding noise in the cosine of rows whose products cancel out
 	s := c.newSearch()

@@ -19,14 +19,14 @@ const (
 type block[H any] struct {
 	examples []example
 	cache    []*cached[H]
-	capacity int    // the sum of those in the cache
+	capacity int    // the sum of the capacities of the cached rows
 	pinned   int    // the bytes of the calls that have used the cache
 	part     []byte // a chunk for the journal
 }
 
 // example locates an example of a block.
 type example struct {
-	start, end int   // of its encoding
+	start, end int   // the position of its encoding in the list
 	cached     int32 // its index in the cache, or -1
 	weighty    bool  // whether its weight is above 0
 	doubtful   bool  // whether the model may refuse it

@@ -33,7 +33,7 @@ type Handlers[H, S any] struct {
 	Head         func(r *mpack.Reader) (H, error)
 	Pending      *waiting.Store
 	Evaluation   evaluation.Evaluation[H] // nil if it is off
-	Limit        uint64                   // of rows that are learned
+	Limit        uint64                   // the Row.Limit of the rows that are learned
 
 	pool sync.Pool // of *batch[H, S]
 }
@@ -46,7 +46,7 @@ type batch[H, S any] struct {
 	heads    [chunk]H
 	rows     [chunk]rows.Row
 	spare    rows.Row // for examples that are only checked
-	borrowed rows.Row // the memory of borrow
+	borrowed rows.Row // the memory for the result of borrow
 	large    bool     // whether a row has needed too much memory to keep
 	scratch  S
 }
@@ -74,9 +74,9 @@ func (b *batch[H, S]) read(call *engine.Call, from *mpack.Reader, row *rows.Row)
 	return err
 }
 
-// limit returns that for the next change of a call. The journal records it, because the next server may have another.
+// limit returns the memory limit for the next change of a call. The journal records it, because it can differ after a restart.
 func (h *Handlers[H, S]) limit(call *engine.Call) uint64 {
-	limit, _ := call.Number(func() (uint64, error) { return h.Limit, nil }) // a record without one has none
+	limit, _ := call.Number(func() (uint64, error) { return h.Limit, nil }) // an older record without this number means no limit
 	return limit
 }
 
@@ -224,7 +224,7 @@ func (h *Handlers[H, S]) Label(learn func(out []byte, head H, answer []byte, row
 	})
 }
 
-// Weight returns that of an encoded datum. It is 1 unless a column states it.
+// Weight returns the weight of an encoded datum. It is 1 unless a column states it.
 func (h *Handlers[H, S]) Weight(datum []byte) float64 {
 	if !h.weighted() {
 		return 1

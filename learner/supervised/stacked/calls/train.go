@@ -69,7 +69,7 @@ type training[H, S any] struct {
 	handlers *Handlers[H, S]
 	model    *Trainer[H, S]
 	call     *engine.Call
-	length   int  // of the list
+	length   int  // the number of examples in the call
 	together bool // false if each example is treated like a call of its own
 
 	encoded []byte         // the list, from the current block on

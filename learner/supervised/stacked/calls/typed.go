@@ -30,11 +30,11 @@ type typedBatch[H any] struct {
 	examples []cached[H] // those beyond the length keep their memory for later ones
 	answers  []engine.Target
 
-	size     int // of the rows
-	capacity int // the sum of that of all examples, with those beyond the length
+	size     int // the sum of the rows' sizes
+	capacity int // the sum of the capacities of all examples, including the spare ones
 }
 
-// NewBatch returns an empty batch that the handler of Train can learn. head converts a truth, and may
+// NewBatch returns an empty batch for LearnBatch. head converts a label or target, and may
 // reuse the memory of an earlier head.
 func NewBatch[H any](d *rows.Source, ahead Lookahead, head func(truth engine.Target, spare H) (H, error)) engine.Batch {
 	return &typedBatch[H]{reader: rows.NewReader(d), ahead: ahead, head: head}
@@ -42,7 +42,7 @@ func NewBatch[H any](d *rows.Source, ahead Lookahead, head func(truth engine.Tar
 
 // Reset implements engine.Batch.
 func (b *typedBatch[H]) Reset() {
-	// Large rows in changing places would otherwise leave their memory in every example.
+	// Examples keep the memory of their largest row. Drop them before a few large rows have enlarged all of them.
 	if b.capacity > 4*max(b.size, maxCachedSize) {
 		b.examples = nil
 		b.capacity = 0
