@@ -18,6 +18,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord/records/manifest"
 	"github.com/jubatus/jubatus-go/integration/testkit/nettest"
 	"github.com/jubatus/jubatus-go/integration/testkit/poll"
+	"github.com/jubatus/jubatus-go/learner"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 	"github.com/jubatus/jubatus-go/rpc/service"
@@ -258,7 +259,7 @@ func setup(t testing.TB, typ string, n int, change ...func(*Options)) (*Proxy, *
 	svc, _ := service.Lookup(typ)
 	opt := Options{
 		Service: svc, View: view, Addr: "127.0.0.1", Threads: 4, PoolExpire: time.Minute, InterconnectTimeout: waitLimit,
-		Dial: nettest.Dialer(t),
+		Dial: nettest.Dialer(t), Engines: learner.Rules,
 	}
 	for _, f := range change {
 		f(&opt)

@@ -4,6 +4,9 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/jubatus/jubatus-go/learner/engine/config/declared"
+	"github.com/jubatus/jubatus-go/rpc/service"
 )
 
 func TestTargetNumber(t *testing.T) {
@@ -13,7 +16,7 @@ func TestTargetNumber(t *testing.T) {
 		clock   = `{"kind": "number", "notation": "h:mm:ss"}`
 		target  = `{"kind": "ignored", "target": true, "missing": ["-999"]}`
 	)
-	addr, _ := run(t, "regression", Options{}, nil)
+	addr, _ := run(t, "regression", Options{Engines: service.EngineRules{ReadTarget: declared.ReadTarget}}, nil)
 	for _, test := range []struct{ columns, text, want string }{
 		{``, "1.250", `{"numbers":[1.25],"example":"1234.5"}`},
 		{``, "650,5", `"numbers":[]`},
