@@ -62,10 +62,10 @@ type Archive struct {
 	content   *io.SectionReader
 	database  *io.SectionReader
 	models    map[Cluster][]model    // in the order of the file; a single model file has a Cluster without a name
-	described map[string]description // see contents
-	missing   []Cluster              // see contents
+	described map[string]description // the clusters that have models, by TYPE/NAME
+	missing   []Cluster              // the clusters whose models a partial backup lacks
 
-	deployments map[string]Deployment // see contents
+	deployments map[string]Deployment // the clusters that ran on ZooKeeper, by TYPE/NAME
 	merged      *Merged               // the source of the archive, if Merged.Archive has made it
 }
 

@@ -5,7 +5,6 @@ import "context"
 // Retention says how long a model that is set aside is kept.
 type Retention uint8
 
-// The retentions.
 const (
 	Previous Retention = iota + 1 // until two later models are set aside
 	Brief                         // until the next Brief model; for one that existed only during a command

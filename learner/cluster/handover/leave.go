@@ -91,7 +91,7 @@ func (h *Handover) AwaitReceipts(ctx context.Context) error {
 func (h *Handover) ForgetIfDiskless(ctx context.Context) {
 	if self := h.Member.Server(); !self.Disk {
 		h.leaving.Store(true)
-		//nolint:errcheck // the others forget it later
+		//nolint:errcheck // the other servers remove this one from the roster later
 		h.update(ctx, func(m manifest.Manifest, _ manifest.Servers) (manifest.Manifest, error) {
 			return m.Forget(self.ID), nil
 		})

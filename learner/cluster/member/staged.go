@@ -230,7 +230,7 @@ func (f *follower) unstageExcept(kept string) {
 	names, _ := fs.Glob(os.DirFS(dir), "*"+stagedPrefix+"*") //nolint:errcheck // the pattern is valid
 	for _, name := range names {
 		if path := filepath.Join(dir, name); path != kept {
-			os.Remove(path) //nolint:errcheck // the next attempt does it
+			os.Remove(path) //nolint:errcheck // the next cleanup tries again
 		}
 	}
 }

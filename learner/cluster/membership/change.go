@@ -35,7 +35,7 @@ type Candidate struct {
 	manifest.Server
 	Own       changes.ModelVersion
 	Imported  bool // its state directory is that of a standalone server
-	Inherited bool // see State
+	Inherited bool // see State.Inherited
 }
 
 // Enroll adds a server to the roster.

@@ -41,12 +41,12 @@ const (
 const (
 	Follow       Kind = "follow"        // a watch or a timer has fired
 	Enter        Kind = "enter"         // like Follow, but the pass ends once the model is in the epoch
-	RegistryRead Kind = "registry-read" // with Registered
-	ManifestRead Kind = "manifest-read" // with Manifest, Fits and Trusted
+	RegistryRead Kind = "registry-read" // sets Event.Registered
+	ManifestRead Kind = "manifest-read" // sets Event.Manifest, Fits and Trusted
 	Foreign      Kind = "foreign"       // the manifest is that of another cluster
-	Searched     Kind = "searched"      // with Staged
-	Switched     Kind = "switched"      // with Staged and Resumed
-	Admitted     Kind = "admitted"      // with Manifest
+	Searched     Kind = "searched"      // sets Event.Staged
+	Switched     Kind = "switched"      // sets Event.Staged and Resumed
+	Admitted     Kind = "admitted"      // sets Event.Manifest
 )
 
 // Event is something that has happened to a server.
@@ -69,7 +69,7 @@ type Event struct {
 // Action is the next step of a pass.
 type Action string
 
-// The actions.
+// The steps of a pass over the manifest that the machine asks its server to perform.
 const (
 	Done         Action = ""
 	ReadRegistry Action = "read-registry"

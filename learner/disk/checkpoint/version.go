@@ -65,7 +65,7 @@ func checkVersion(path string) error {
 	}
 	f, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 	if err != nil {
-		return nil //nolint:nilerr // see above
+		return nil //nolint:nilerr // loading the file reports the error
 	}
 	defer f.Close()
 	if isState {

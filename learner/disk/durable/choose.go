@@ -17,7 +17,6 @@ import (
 // Rank is how well a state directory suits a server.
 type Rank uint8
 
-// The ranks.
 const (
 	RankUnknown  Rank = iota // the directory has no cached manifest
 	RankForeign              // the directory belongs to another cluster

@@ -19,11 +19,10 @@ import (
 // Sync says which failures records survive once Commit has returned.
 type Sync string
 
-// The values of Sync.
 const (
-	Process Sync = "process" // a crash of the process
-	Second  Sync = "second"  // also a power failure, except for the last second's records
-	Always  Sync = "always"  // also a power failure
+	Process Sync = "process" // records survive a crash of the process
+	Second  Sync = "second"  // they also survive a power failure, except for those of the last second
+	Always  Sync = "always"  // they also survive a power failure
 )
 
 const (
@@ -62,7 +61,7 @@ type Log struct {
 	dirty   bool       // whether file has changed since it was synced
 	broken  error      // a sync has failed, so it is not known what is on disk; see Skip
 
-	written, syncs, took atomic.Int64 // for Stats
+	written, syncs, took atomic.Int64 // bytes written, number of syncs and their total nanoseconds; see Stats
 
 	failed        chan struct{} // wakes work after an error
 	stop, stopped chan struct{}

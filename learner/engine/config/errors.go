@@ -13,7 +13,7 @@ import (
 // the engine. Clients receive its text; logs contain its Diagnostic.
 type Error struct {
 	Class    string   // the kind of error, as named in the original's diagnostics
-	What     string   // one line
+	What     string   // the message, on one line
 	Messages []string // all errors, if there can be several
 
 	Supported []string // the existing methods, if the error is an unsupported method
@@ -155,7 +155,7 @@ func Diagnostic(err error) string {
 	case errors.As(err, &detailed):
 		return detailed.Diagnostic()
 	case errors.Is(err, ErrEndOfData), errors.Is(err, ErrInvalidUTF8):
-		return err.Error() // has no class
+		return err.Error() // these diagnostics have no Error.Class
 	default:
 		return RuntimeError(err.Error()).Diagnostic()
 	}

@@ -63,7 +63,7 @@ type Table[V any] struct {
 type row[V any] struct {
 	id     string
 	parts  Parts[V]
-	has    [3]bool // which parts exist
+	has    [3]bool // whether each element of parts is set
 	listed bool    // whether the row is in Table.changed
 	diffs  uint32  // Table.diffs at the last change of the own part; later diffs contain the change
 }

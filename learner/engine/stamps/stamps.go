@@ -106,7 +106,7 @@ func (cor *Corrector) isRaised(stamp uint64) bool {
 	return raised
 }
 
-// takeRaised returns the real times of the raised stamps, and clears them.
+// takeRaised returns the real times of the raised stamps, and empties the set of raised stamps.
 func (cor *Corrector) takeRaised(now time.Time) map[uint64]uint64 {
 	cor.mu.Lock()
 	defer cor.mu.Unlock()

@@ -235,7 +235,7 @@ func (s *Store) Take(id string) (Entry, error) {
 func (s *Store) Peek(id string) (Entry, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.now() // for Entry.At
+	s.now() // corrects Entry.At if the wall clock has jumped
 	return s.find(id, never, fresh)
 }
 
@@ -331,7 +331,7 @@ func (s *Store) drop(oldest int64) {
 	}
 	s.copies.drop(oldest, new(losses)) // no client has their ids
 	if s.learnsLate() {
-		oldest = never // Due returns the others
+		oldest = never // keep expired entries, which Due returns for learning
 	}
 	s.shelf.drop(oldest, &s.lost)
 	s.inherited.drop(oldest, &s.lost)

@@ -37,7 +37,7 @@ type lightLOF struct {
 	nearest  []topk.Match
 }
 
-// The columns of densities.
+// Column indexes in the table of densities: the k-distance and the local reachability density.
 const (
 	kdistColumn = iota
 	lrdColumn

@@ -45,7 +45,7 @@ func withScratch(handle func(c *engine.Call, s *scratch) error) engine.Handler {
 type feedback struct {
 	arm      []byte
 	reward   float64
-	context  []byte // encoded
+	context  []byte // the context datum, in MessagePack
 	presumed bool   // whether the choice has already been learned with a presumed reward of 0
 
 	// The following fields are only used for the evaluation.

@@ -127,7 +127,7 @@ func (c contexts) learn(v *fv.Vector, arm uint32, reward float64, corrects bool,
 	c.regress(t, sharedArm, w.shared, 0) // the rows have just aged
 }
 
-// pull is what a regression learns.
+// pull is one training example for an arm's regression: a context and its reward.
 type pull struct {
 	context  *fv.Vector
 	reward   float64

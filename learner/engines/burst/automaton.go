@@ -13,7 +13,7 @@ import "math"
 // sequence of states with the lowest cost determines the bursts.
 type automaton struct {
 	cut       float64   // a burst is cut off if it costs this much more than the quiet state
-	logN      float64   // ln n
+	logN      float64   // the natural logarithm of the number of batches in a window
 	weights   []float64 // the result, see run
 	costs     []costs
 	paths     [2][]uint8 // the predecessor of each state at each batch

@@ -91,7 +91,7 @@ func (b *baseline) current(i int) *series {
 	return b.series[i]
 }
 
-// catchUp makes all series current.
+// catchUp applies the backlog to all series and updates their trends.
 func (b *baseline) catchUp() {
 	b.backlog.mu.Lock()
 	defer b.backlog.mu.Unlock()

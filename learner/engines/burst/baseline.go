@@ -207,7 +207,7 @@ func (b *baseline) count(index float64, n int32) (counted int64) {
 	return int64(n)
 }
 
-// countInSeries adds n documents to each series. It reports whether all of them have the batch now, and whether it is new to all.
+// countInSeries adds n documents to batch index of each series. It reports whether all have that batch, and if it is new to all.
 func (b *baseline) countInSeries(index float64, n int32) (inAll, opens bool) {
 	b.applyAll()
 

@@ -15,11 +15,11 @@ import (
 // have the transitions of the trie and a failure link.
 type scanner struct {
 	keywords []*keyword
-	always   []int32 // the empty keyword
+	always   []int32 // the indexes of empty keywords, which match every text
 
 	classes [256]uint8 // the class of each byte
 	width   int        // how many classes there are
-	dense   int        // how many states have rows
+	dense   int        // the number of states with a full transition table in rows
 	rows    []int32
 
 	edges  []int32 // the edges of state s are edges[s] up to edges[s+1] in labels and next

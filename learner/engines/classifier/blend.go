@@ -37,7 +37,7 @@ func (a *adaptiveMethod) score(v *fv.Vector, m *scratch, learns bool) []float64 
 	if blend.Share == 0 {
 		return m.sums
 	}
-	// The scores keep their mean.
+	// Convert the blended probabilities to scores, shifted so that the mean score is unchanged.
 	const least = 1e-30
 	shift := 0.0
 	for i, p := range blend.Values {

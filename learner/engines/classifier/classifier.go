@@ -26,7 +26,7 @@ type Classifier struct {
 	oneByOne bool           // see vectors.Trainer.OneByOne
 }
 
-// method is a way to learn.
+// method is a classification algorithm with its model.
 type method interface {
 	vectors.Model
 

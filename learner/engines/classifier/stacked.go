@@ -30,7 +30,7 @@ type stackedEngine struct {
 	probabilities     bool                   // whether scores are probabilities
 	quality           *evaluation.Answers    // nil if evaluation is off
 	thresholds        calibration.Thresholds // stays as it is if evaluation is off
-	answer            calibration.Answer     // memory for remember
+	answer            calibration.Answer     // reusable buffer for remember
 	handlers          calls.Handlers[[]byte, stacked.Scratch]
 	trainer           calls.Trainer[[]byte, stacked.Scratch]
 }

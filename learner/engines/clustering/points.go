@@ -16,7 +16,7 @@ type point struct {
 	id     string
 	weight float64
 	vector sparse.Vector
-	datum  []byte // encoded
+	datum  []byte // the original datum, in MessagePack
 
 	// nearest caches the index of the nearest center, with the run that found
 	// the centers in the upper half. Concurrent requests may write it, always

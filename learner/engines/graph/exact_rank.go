@@ -53,7 +53,7 @@ func (g *network) rank(q query, damping float64) []float64 {
 		}
 	}
 	slices.SortFunc(selected, func(a, b uint32) int { return cmp.Compare(rows[a].name, rows[b].name) })
-	numbers := make([]uint32, len(rows)) // by slot, from 1
+	numbers := make([]uint32, len(rows)) // by slot: 1 + the node's index in selected, or 0
 	for i, slot := range selected {
 		numbers[slot] = uint32(i + 1)
 	}

@@ -81,7 +81,7 @@ func appendHops(b []byte, hops []hop) []byte {
 	return b
 }
 
-// read reads both parts.
+// read decodes the centrality scores and the shortest-path trees.
 func (x *index) read(d *mpack.Decoder) {
 	for range d.Map() {
 		key := string(mpack.Read(d, readQuery))

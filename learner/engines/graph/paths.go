@@ -138,8 +138,8 @@ func (f *forest) grow(v *view, s *store) []tree {
 type relaxation struct {
 	view     *view
 	chosen   selection
-	distance []uint64 // by rank
-	next     []uint64 // by rank
+	distance []uint64 // by node rank: the path length, or unreached
+	next     []uint64 // by node rank: the next hop of the path
 	now      []uint64 // set of ranks still to visit in this pass
 	later    []uint64 // set of ranks to visit in the next pass
 	first    int      // a lower bound on the first rank in later

@@ -34,7 +34,7 @@ type other = engine.Other[received]
 
 type received struct {
 	removals remembered
-	digests  map[uint64]uint64 // the digests of the server's nodes, by id
+	digests  map[uint64]uint64 // the digests of the other server's graph nodes, by id
 }
 
 // Rejoin implements engine.Rejoiner.

@@ -11,7 +11,7 @@ import (
 type remembered struct {
 	all, allAt uint64            // see removals.all and removals.allAt
 	smallest   uint64            // the smallest id of a node on that server
-	times      map[uint64]uint64 // by id
+	times      map[uint64]uint64 // the removal time of each id
 }
 
 func (x *comparison) readRemovals(o *other) error {

@@ -8,7 +8,7 @@ import "github.com/jubatus/jubatus-go/learner/engine"
 // Times are in nanoseconds since 1970. A node or an edge that was changed after its removal exists
 // again: for example, another server could not remove it.
 type removals struct {
-	times map[uint64]uint64 // by id
+	times map[uint64]uint64 // the latest removal time of each id
 	ids   []uint64          // in the order of their removal
 
 	// At the time allAt, a clear or load removed everything with an id below all.

@@ -5,7 +5,7 @@ import "github.com/jubatus/jubatus-go/rpc/mpack"
 // filter limits the items to recommend. The zero value admits all.
 type filter struct {
 	allows bool         // whether the listed items are the only ones to admit, or those to exclude
-	n      int          // how many are listed
+	n      int          // the number of items in names
 	names  mpack.Reader // reads the listed items from the arguments of the call
 }
 

@@ -15,7 +15,7 @@ import (
 // message is a decoded diff.
 type message struct {
 	set, removed []string // the ids of rows
-	trailers     []byte   // encoded
+	trailers     []byte   // the rest of the diff, still encoded
 
 	summaries []*timeline.Summary
 	histories map[string][]timeline.History

@@ -29,7 +29,7 @@ type Regression struct {
 	oneByOne bool               // see vectors.Trainer.OneByOne
 }
 
-// method is a way to learn.
+// method is a regression algorithm with its model.
 type method interface {
 	vectors.Model
 

@@ -20,7 +20,7 @@ import (
 
 // stackedEngine is a regression with edition 3 of the method adaptive, which reads rows without a converter.
 type stackedEngine struct {
-	calibration.Model // [model]
+	calibration.Model // packs the model as its only part, followed by the calibration record
 	model             *stacked.Model
 	mixables          []engine.Mixable
 	quality           *evaluation.Values // nil if evaluation is off

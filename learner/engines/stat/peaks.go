@@ -9,7 +9,7 @@ import "slices"
 // three comparisons per element", Nordic Journal of Computing 13, 2006). For
 // the minimum, signs are inverted.
 type peaks struct {
-	at    []uint64 // numbers of entries, ascending
+	at    []uint64 // the sequence numbers of window entries, ascending
 	first int      // index in at of the oldest entry that is still in the window
 }
 

@@ -17,12 +17,11 @@ type Scale struct {
 // Place is where a number is among those of its column.
 type Place uint8
 
-// The places.
 const (
-	Usual    Place = iota
-	Below          // an outlier
-	Above          // an outlier
-	Sentinel       // an outlier such as -999 that stands for a missing value
+	Usual    Place = iota // not an outlier
+	Below                 // an outlier below the lower fence
+	Above                 // an outlier above the upper fence
+	Sentinel              // an outlier such as -999 that stands for a missing value
 )
 
 // fences separate the usual numbers of a column from outliers.

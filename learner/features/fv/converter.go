@@ -37,7 +37,7 @@ type Converter struct {
 	numRules      []numRule
 	binaryRules   []binaryRule
 	combinations  []combinationRule
-	hashMax       uint64 // 0: keys are not hashed
+	hashMax       uint64 // the number of hash buckets for keys, or 0 if keys are not hashed
 
 	weighted bool // features may have a global weight other than bin
 	counting bool // rules use document frequencies

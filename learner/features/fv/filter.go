@@ -20,7 +20,7 @@ type regexpFilter struct {
 // replacement is literal text or the text matched by a group.
 type replacement struct {
 	literal string
-	group   int // -1: literal
+	group   int // the capture group to insert, or -1 to insert literal
 }
 
 func newRegexpFilter(p plugin.Params) (plugin.StringFilter, error) {

@@ -36,7 +36,7 @@ func KindOf(name []byte) (k Kind, key []byte) {
 	return KindByFirstDollar(name)
 }
 
-// KindByFirstDollar is like KindOf if the key has no $, and the word has no mark. It decides the layout of shared rows,
+// KindByFirstDollar is like KindOf if the key has no $, and the word has no wordMark. It decides the layout of shared rows,
 // and of those in files up to format 9.
 func KindByFirstDollar(name []byte) (k Kind, key []byte) {
 	key, text, isString := bytes.Cut(name, []byte("$"))
@@ -49,7 +49,7 @@ func KindByFirstDollar(name []byte) (k Kind, key []byte) {
 	return Word, key
 }
 
-// CutMark returns the name of a word without its mark, and its key. Other names stay as they are.
+// CutMark removes a word's suffix (wordMark and the key length), and returns the column's key too. Other names are unchanged.
 func CutMark(name []byte) (unmarked, key []byte, marked bool) {
 	withoutDigits := bytes.TrimRight(name, "0123456789")
 	unmarked, marked = bytes.CutSuffix(withoutDigits, []byte(wordMark))

@@ -14,7 +14,7 @@ type tokenCounter struct {
 	tokens []token
 	full   bool // there were too many tokens, or the call should end
 	call   *engine.Call
-	steps  uint32  // tokens that were added
+	steps  uint32  // counts added tokens, to check periodically whether the call should end
 	slots  []int32 // index+1 of the token that hashes here; 0 is free
 
 	// The following fields emulate the original's hash table.

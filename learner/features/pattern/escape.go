@@ -192,7 +192,7 @@ func (t *translator) class() error {
 			break
 		}
 		if first && t.in[t.i] == ']' && !strings.Contains(t.in[t.i+1:], "]") {
-			return errSyntax // empty
+			return errSyntax // an empty character class
 		}
 		if err := t.classItem(&b); err != nil {
 			return err

@@ -116,12 +116,12 @@ type keys struct {
 
 const (
 	keyBytes = 192     // the bytes of a Key without its name
-	keptKeys = 1 << 23 // bytes
+	keptKeys = 1 << 23 // the size limit of the cached keys, in bytes
 )
 
 var usualSpelling cell.Spelling
 
-// prepare sets the fields for shortcuts.
+// prepare precomputes the fields that the decoder's fast paths use, such as the key's encoded prefix.
 func (k *Key) prepare() {
 	var prefix, mask [16]byte
 	if start := mpack.AppendRaw(mpack.AppendArrayHeader(prefix[:0], 2), k.Name[:min(len(k.Name), len(prefix))]); len(start) <= len(prefix) {

@@ -15,7 +15,7 @@ import (
 // Cause is a kind of skew. It is a label of a metric.
 type Cause string
 
-// The causes.
+// The values of the metric label, one for each way in which queries can differ from the examples.
 const (
 	Missing  Cause = "missing"
 	Kind     Cause = "kind"

@@ -40,10 +40,10 @@ func readColumn(d *mpack.Decoder) engine.ColumnSummary {
 	d.ArrayOf(columnFields)
 	e := engine.ColumnSummary{Key: d.String(), OtherKinds: 0.5} // get_columns only shows that most values have the kind
 	e.Kind, _ = cell.KindNamed(d.String())
-	d.Skip() // declared
+	d.Skip() // the field "declared"
 	e.Count = float64(d.Uint64())
 	e.Low, e.High = d.Float64(), d.Float64()
-	d.Skip() // length
+	d.Skip() // the field "length"
 	e.Frequent = ReadValues(d)
 	return e
 }

@@ -164,7 +164,7 @@ type class uint8
 const (
 	letter    class = iota // a letter or a digit: part of a word
 	ideograph              // in a script without spaces: a word by itself, and paired with its neighbor
-	emoji                  // a word alone
+	emoji                  // always a word by itself
 	joiner                 // separates words, and is part of a compound
 	stop                   // like joiner, but not at the ends of a compound
 )

@@ -30,7 +30,7 @@ type Answers struct {
 	recent    [recentLabels]uint32 // a cache of label numbers that is faster than the map
 	nameBytes int
 	counts    []counts
-	confused  *matrix // only mistakes
+	confused  *matrix // the confusion matrix, without correct answers
 	latest    latest[verdict]
 
 	history      history

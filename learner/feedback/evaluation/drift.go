@@ -14,8 +14,8 @@ type detector struct {
 }
 
 const (
-	block      = 16 // numbers in the smallest part
-	perLevel   = 5  // parts of the same size
+	block      = 16 // the number of values in the smallest part of the window
+	perLevel   = 5  // the most parts of one size that are kept
 	interval   = 4  // blocks between two comparisons
 	confidence = 0.0002
 )

@@ -11,7 +11,6 @@ import (
 // Origin is who chose the arm of a pull: the bandit or a client's log.
 type Origin uint8
 
-// The origins of pulls.
 const (
 	Own      Origin = iota // the bandit has chosen the arm
 	Logged                 // a client has sent the pull from a log

@@ -27,7 +27,7 @@ type part struct {
 	sums
 	baselines baselines
 	labels    []label     // only for classifiers, as is confusion
-	confusion []confusion // only mistakes
+	confusion []confusion // the confusion matrix, without correct answers
 }
 
 type label struct {

@@ -10,7 +10,7 @@ import (
 // that all examples are answered unless they arrive in bulk.
 const (
 	burst      = 5000     // the size of the bucket; an answer takes one token
-	perSecond  = 500      // the tokens that time adds
+	perSecond  = 500      // the tokens added per second
 	perExample = 1.0 / 50 // the tokens that each example adds, so the sample grows with the load
 )
 

@@ -7,7 +7,7 @@ type First[T any] struct {
 	size    int
 	compare func(a, b T) int
 	list    []T
-	cut     bool // whether list[size-1] bounds the result
+	cut     bool // whether list has been trimmed, so values that sort after list[size-1] can be skipped
 }
 
 // NewFirst returns a selection of up to size values. It reuses the memory of a list, which may be nil.

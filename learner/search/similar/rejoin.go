@@ -116,7 +116,7 @@ func (x *comparison) different() []string {
 	return slices.Sorted(maps.Keys(ids))
 }
 
-// overruled reports whether MIX has removed a row of this owner that was set again, or added one that
+// overruled reports whether MIX has removed a row that this server owns and that was set again, or added one that
 // was removed. That can happen if different servers receive the two calls, because the ring changes.
 func (x *comparison) overruled(name string) bool {
 	id := []byte(name)

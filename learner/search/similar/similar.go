@@ -100,7 +100,7 @@ type Index struct {
 	touchFirst bool // whether the unlearner makes room before a row is set
 
 	now    uint64          // see Begin
-	query  signature.Query // memory of Update
+	query  signature.Query // reusable buffer for Update
 	vector fv.Vector
 }
 

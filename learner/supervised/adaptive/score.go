@@ -12,8 +12,8 @@ import (
 // Scores holds the scores of one vector and what learning from it needs. The
 // zero Scores is ready to use, and can be reused for other vectors.
 type Scores struct {
-	sums   []float64 // by label
-	rows   []uint32  // by feature
+	sums   []float64 // the score of each label
+	rows   []uint32  // the table row of each feature of the vector
 	prints []keyindex.Print
 	lines  prefetch.Lines
 

@@ -25,7 +25,7 @@ type Instances struct {
 	Rows      similar.Rows        // for reading and mixing
 	unlearner unlearner.Unlearner // nil for none
 	random    Source
-	id        []byte // memory of Add
+	id        []byte // reusable buffer for Add
 }
 
 // Source draws numbers from 0 to n-1.

@@ -14,7 +14,7 @@ import (
 // example is a row while it is learned.
 type example struct {
 	*rows.Row
-	kept      []byte     // the datum, followed by its past
+	kept      []byte     // what the reservoir stores: the encoded datum, then any history features
 	truth     deep.Truth // its weight is a multiple of the usual weight
 	feedback  shape.Feedback
 	surprise  float64 // the loss of the expert that ablest returns, or -1 if it had no answer

@@ -20,7 +20,7 @@ import (
 // The watermarks are shares of the memory for features.
 const (
 	largeMark = 1.0 / 2 // above it, new features are only admitted by chance
-	lowMark   = 5.0 / 8 // an eviction leaves this much
+	lowMark   = 5.0 / 8 // eviction reduces memory use to this share
 	highMark  = 7.0 / 8 // above it, features are evicted
 
 	// A model also counts as large until the next MIX if the other servers together would have to add floodBytes for

@@ -183,6 +183,6 @@ func encode(v any) string {
 	var b bytes.Buffer
 	e := json.NewEncoder(&b)
 	e.SetEscapeHTML(false)
-	e.Encode(v) //nolint:errcheck // strings, into memory
+	e.Encode(v) //nolint:errcheck // encoding strings into a buffer cannot fail
 	return string(bytes.TrimSpace(b.Bytes()))
 }

@@ -20,7 +20,7 @@ const (
 type probes struct {
 	slots map[uint64]probe
 
-	// The counts of the current ballot.
+	// The evicted ids that have returned in the current ballot, and how many of them count for more room.
 	returns, deserving uint64
 	longest            uint64 // the longest gap of a deserving id
 

@@ -18,7 +18,7 @@ type schedule struct {
 	changes float64 // how often it has changed; MIX keeps the schedule with the most
 	peaks   []peak  // in the order of their arrival; the list is replaced, never changed
 	open    peak    // the peak in progress; its height is 0 if there is none
-	base    float64 // the number before the open peak
+	base    float64 // the baseline value from which the open peak's height is measured
 }
 
 const (
@@ -89,7 +89,7 @@ func (c schedule) covers(difference, clock, latest float64) bool {
 // recurs reports whether enough days before a time had a peak that was high enough for p, and fits it. later is by how many seconds
 // p begins later in its day.
 func (c schedule) recurs(p peak, now float64, fits func(old peak, later float64) bool) bool {
-	var daily, weekly uint64 // sets of days
+	var daily, weekly uint64 // bit sets of the earlier days that had a matching peak
 	for _, old := range c.peaks {
 		days := math.Round((p.from - old.from) / day)
 		share := p.height / old.height

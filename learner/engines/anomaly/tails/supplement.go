@@ -57,7 +57,7 @@ type trailing[V any] struct {
 	of *supplement
 }
 
-// Trailing marks the type.
+// Trailing marks a mixable that earlier releases lack; see trailingMixable in package mix.
 func (trailing[V]) Trailing() {}
 
 // Put implements engine.Mixable.

@@ -17,7 +17,6 @@ import (
 // Kind is the clustering method for which vectors are chosen.
 type Kind uint8
 
-// The kinds.
 const (
 	ForMeans    Kind = iota // k-means
 	ForMixtures             // mixtures of normal distributions

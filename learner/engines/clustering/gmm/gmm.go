@@ -180,7 +180,7 @@ func (g *GMM) Center(c int) sparse.Vector {
 type query struct {
 	v     vector
 	probs []float64 // the probability of each component
-	rest  []float64 // a number for every dimension
+	rest  []float64 // scratch space for logDensity, one element per dimension
 }
 
 func newQuery(g *GMM) *query {

@@ -13,7 +13,7 @@ type panel struct {
 	origin []float64 // near the points, which keeps rounding errors small
 	// Each block of layers.Width points has a vector for each coordinate, and one with their squared lengths.
 	vectors []layers.Vec
-	terms   []layers.Term // memory of combine
+	terms   []layers.Term // reusable buffer for combine
 }
 
 func newPanel(origin []float64, points int) *panel {
@@ -33,7 +33,7 @@ type probe struct {
 	length2 float64   // reduced by the possible errors; -Inf if nothing can be said about the point
 }
 
-// set converts dense coordinates.
+// set initializes the probe from a point's dense coordinates, relative to origin.
 func (q *probe) set(dense, origin []float64) {
 	const (
 		smallest = 1e-15 // products of smaller numbers underflow, which is slow

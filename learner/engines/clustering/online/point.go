@@ -59,7 +59,7 @@ func (f Features) valid() bool {
 // Point is a datum with its features. It does not change once it is in a sample.
 type Point struct {
 	ID       string
-	Datum    []byte // encoded
+	Datum    []byte // the original datum, in MessagePack
 	Features Features
 	Draw     uint32 // a random number: the smaller it is, the longer samples keep the point
 }

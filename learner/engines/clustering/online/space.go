@@ -14,7 +14,7 @@ import (
 // sample and never changes.
 type space struct {
 	names *numbering.Numbering
-	axes  []axis // by the numbers of the names
+	axes  []axis // indexed by a feature's number in names
 	keys  *numbering.Numbering
 	words []float64 // by key: how many words a point with the key has on average
 	rare  float64   // the weight of an unknown word
@@ -124,7 +124,7 @@ func (s *space) shareUnit() {
 // count creates an axis for each feature of the points. It returns the axes of all features in the order
 // of the points, and the values of the amounts by axis.
 func (s *space) count(entries []entry) (axes []uint32, values [][]float64) {
-	var rows []float64 // by key
+	var rows []float64 // by key: the number of points that have words of that key
 	for _, e := range entries {
 		number, key := uint32(numbering.None), uint32(numbering.None)
 		for name, x := range e.Features.all {

@@ -5,7 +5,6 @@ import "math"
 // Metric is a measure of distance.
 type Metric uint8
 
-// The metrics.
 const (
 	// ByEuclid is the Euclidean distance.
 	ByEuclid Metric = iota

@@ -8,7 +8,7 @@ const (
 	surge             // how often the item was taken in the last few dozen events
 	trend             // how often it was taken in the last few thousand events
 	pace              // the rate at which its latest takers came
-	novelty           // how recently its first taker came
+	novelty           // how recently the first user took it
 	popularity        // how many users like it
 	owned             // 1 if the user has it
 	habit             // how often the user took it
@@ -32,7 +32,7 @@ func (v *vector) add(factor float64, other *vector) {
 	}
 }
 
-// The audiences have separate blends.
+// Groups of users, each with its own blend.
 const (
 	strangers = iota // users without any known item
 	regulars

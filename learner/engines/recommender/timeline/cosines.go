@@ -19,7 +19,7 @@ type comparison struct {
 	touched  []uint32         // the users whose products are not 0
 
 	sums   column  // the bestsellers' part of the products, divided by norm
-	best   leaders // the highest estimates
+	best   leaders // the highest estimated cosines
 	margin float64 // twice the largest error of an estimate
 }
 

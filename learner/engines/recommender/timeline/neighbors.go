@@ -26,7 +26,7 @@ type neighbor struct {
 	product float64 // the inner product of both users' ratings
 	overlap float64 // the items that both like, weighted by how recently the searching user took them
 	met     moment  // when the neighbor took the latest of the shared items
-	recency float64 // the weight of that item
+	recency float64 // the recency weight of the latest shared item
 }
 
 // meet finds the neighbors among the takers of the user's items. Of a long list, it visits the latest takers and an even

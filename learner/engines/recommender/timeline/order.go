@@ -74,7 +74,7 @@ func hasPast(own []entry) bool { return len(own) > 0 && own[len(own)-1].step != 
 
 // isAway reports whether the user with the entries own has had no event for a while.
 func (t *Timeline) isAway(own []entry) bool {
-	const absence = 100 // events
+	const absence = 100 // the number of events after which a user counts as away
 	return len(own) > 0 && t.age(own[len(own)-1].time) > absence
 }
 
@@ -185,7 +185,7 @@ func (t *Timeline) observeDrift(e Event, own []entry) {
 	}
 }
 
-// pick returns one of the items with the given time, chosen by lot.
+// pick returns one of the items with the given time. The number lot selects which one.
 func pick(entries []entry, time, lot uint64) uint32 {
 	compare := func(e entry, time uint64) int { return cmp.Compare(e.time, time) }
 	from, _ := slices.BinarySearchFunc(entries, time, compare)

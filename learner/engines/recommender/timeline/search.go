@@ -21,7 +21,7 @@ type Search struct {
 	ratings    []float32 // the user's ratings, by item; all 0 outside of rankExactly
 	candidates scratch[candidate]
 	choices    []choice
-	active     []uint32 // memory of voteByTrend
+	active     []uint32 // reusable buffer for voteByTrend
 	screening  screening
 }
 

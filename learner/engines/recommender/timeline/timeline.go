@@ -39,8 +39,8 @@ type Timeline struct {
 	loading  bool      // whether the lists of takers are sorted later
 	incoming []float32 // memory of store: ratings by item, all 0 between calls
 	precise  []float64 // memory of store: the same in full precision, never reset
-	arrived  []uint32  // memory of store
-	search   Search    // memory of Learn
+	arrived  []uint32  // reusable buffer for store
+	search   Search    // reusable buffers for Learn
 }
 
 // Row yields a user's items with their ratings. No item repeats.

@@ -20,7 +20,7 @@ type Index struct {
 	cells []*cell
 	heads [][part]float32 // the first numbers of the centers of all cells
 
-	sketch Sketch // memory of Enter
+	sketch Sketch // reusable buffer for Enter
 }
 
 // Rows are the vectors of an Index, by number.
@@ -53,7 +53,7 @@ type cell struct {
 	center    Sketch
 	halves    []half // the first half of each row's code
 	distances []float32
-	others    []half // the second half
+	others    []half // the second half of each row's code
 	rows      []uint32
 }
 

@@ -91,7 +91,7 @@ func (d Dense) Unset(v *Vector) {
 	}
 }
 
-// Dot returns the dot product with a vector, in units of both.
+// Dot returns the dot product of the stored integers. Multiply it by the Unit of both vectors to get the real value.
 func (d Dense) Dot(v *Vector) float64 {
 	at, sum := 0, int32(0) // vectors are too short to overflow the sum
 	for runs := v.runs; len(runs) > 0; {

@@ -15,7 +15,7 @@ type probes struct {
 	hashes int
 	rest   []float32
 	moves  []move // the moves of all tables, 2·hashes each
-	sorted []bool // by table
+	sorted []bool // whether each table's moves have been sorted
 	heap   []probe
 	lists  []int32 // the sets of all probes, as indexes of a table's moves
 	key    []int32

@@ -26,7 +26,7 @@ type Column struct {
 	Index
 	metric   Metric
 	features *numbering.Numbering
-	builder  compact.Builder // memory of Set
+	builder  compact.Builder // reusable buffer for Set
 }
 
 // NewColumn returns an empty column.

@@ -23,7 +23,7 @@ type Index struct {
 	rows     rows
 	features int // greater than all feature numbers
 	overlap  overlap
-	next     int // the row that moves next
+	next     int // the row last re-indexed; rows take turns in descending order
 
 	cells    cells.Index
 	postings postings

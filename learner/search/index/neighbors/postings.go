@@ -19,7 +19,7 @@ type postings struct {
 
 type list struct {
 	slots  []uint32
-	values []int16 // in units of the row
+	values []int16 // quantized; multiply by the row's unit for the real value
 	dead   int     // the number of values of removed rows
 }
 

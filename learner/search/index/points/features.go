@@ -62,7 +62,7 @@ type feature struct {
 	kind  kind
 	keyed bool    // whether the feature is a word or an element of a vector
 	key   uint32  // the number of its key, if it is keyed
-	rows  int     // how many have the feature
+	rows  int     // the number of rows that have the feature
 	first float64 // for a standardized number: its value when no other row had it
 }
 

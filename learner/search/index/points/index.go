@@ -17,7 +17,7 @@ type index struct {
 	cells    cells.Index
 	postings postings
 
-	point point // memory of changes
+	point point // reusable buffer for updates
 }
 
 // covers reports whether there is an index, and whether it has a place for a row.

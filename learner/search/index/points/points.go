@@ -35,8 +35,8 @@ type Column struct {
 	vectorIndexes []*vectorIndex
 	soleVector    *int // the key of the vector that makes up all of every row, and so needs no vectorIndex
 
-	builder  builder   // memory of Set
-	previous point     // memory of compact
+	builder  builder   // reusable buffer for Set
+	previous point     // reusable buffer for compact
 	searches sync.Pool // of *search
 }
 

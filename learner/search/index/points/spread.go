@@ -29,7 +29,7 @@ func equal(a, b float64) bool { return math.Abs(a-b) <= 4e-16*math.Abs(a) }
 // the values of a column that is mostly 0.
 func withoutOutliers(sorted []float64) []float64 {
 	n := len(sorted)
-	rank := make([]int, n) // among the distinct values
+	rank := make([]int, n) // each value's rank among the distinct values
 	for i := 1; i < n; i++ {
 		rank[i] = rank[i-1]
 		if sorted[i] != sorted[i-1] {

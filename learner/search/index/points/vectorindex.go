@@ -18,7 +18,7 @@ type vectorIndex struct {
 	codes  cells.List // the codes of the rows that have been indexed so far
 	due    int        // the rows to add before a drift may replace the index; this bounds the cost per change
 
-	isolator isolator // memory of changes
+	isolator isolator // reusable buffer for updates
 	sketch   cells.Sketch
 }
 
@@ -91,7 +91,7 @@ func (x *vectorIndex) measureFrame() frame {
 }
 
 // hasDrifted reports whether the rows have moved away from the origin. Codes describe directions
-// from the origin, so they would all be alike.
+// from the origin, so the codes of such rows would all be alike.
 func (x *vectorIndex) hasDrifted() bool {
 	const far = 3
 	now := x.measureFrame()

@@ -19,7 +19,7 @@ import (
 type Store struct {
 	content
 	now      uint64  // see SetTime
-	incoming []Entry // memory of Merge
+	incoming []Entry // reusable buffer for Merge
 }
 
 type content struct {

@@ -16,7 +16,7 @@ const (
 	typeDouble  = 9
 	typeBits    = 10
 	typeVectors = 100 // the original has no such columns; the number of bits is the metric
-	typePoints  = 101 // as typeVectors
+	typePoints  = 101 // like typeVectors, for vectors that keep their original values
 )
 
 var (

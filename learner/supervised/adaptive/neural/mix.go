@@ -113,7 +113,7 @@ func (n *Network) NewFold() engine.Fold { return &fold{} }
 // fold averages the diffs of the latest version.
 type fold struct {
 	version uint64
-	before  float64 // the rows of earlier MIXes
+	before  float64 // the number of rows learned in earlier MIX rounds
 	sum     progress
 	trust   trust
 	average weights

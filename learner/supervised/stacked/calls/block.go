@@ -7,10 +7,10 @@ import (
 
 // A block is the part of a call that is read before any of it is learned. Nearly all calls are one block.
 const (
-	maxBlock = 1 << 20 // examples
+	maxBlock = 1 << 20 // the most examples in a block
 	// The rows of a block are cached up to these limits. Further ones are read twice.
 	maxCached     = 1 << 12
-	maxCachedSize = 1 << 16 // values and words
+	maxCachedSize = 1 << 16 // the total size of the rows, in values and words
 	// Cached rows can keep the memory of earlier calls reachable, so they are dropped after this number of bytes.
 	maxPinned = 32 << 20
 )

@@ -21,7 +21,7 @@ import (
 // which other calls wait.
 const (
 	chunk     = 32
-	chunkSize = 1 << 14 // values and words
+	chunkSize = 1 << 14 // the size limit of a chunk's rows, in values and words
 	// largeAnswer is the size of an answer after which the model is unlocked for others.
 	largeAnswer = 1 << 16
 )

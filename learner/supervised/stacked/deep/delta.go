@@ -91,7 +91,7 @@ func (d *delta) push(key uint32, r *layers.Row, factor float32) {
 	step := max(math.Float32frombits(bits), 1e-20) / math.MaxInt8
 	binary.LittleEndian.PutUint32(to[:], math.Float32bits(step*factor))
 	for which := range r {
-		const offset = 128 // makes the conversion round
+		const offset = 128 // keeps the value positive, so that adding 0.5 and truncating rounds to nearest
 		multiples, inverse := (*[layers.Width]byte)(to[4+which*layers.Width:]), 1/step
 		for i, x := range &r[which] {
 			multiples[i] = byte(int32(float32(x*inverse)+offset+0.5) - offset)

@@ -124,7 +124,7 @@ func (n *Network) Put(result *Diff, numbers []int, included, alone, outdated boo
 
 // Fold averages the weights of diffs by the rows that they have learned. The zero value is empty.
 type Fold struct {
-	before  float64 // the rows of earlier MIXes
+	before  float64 // the number of rows learned in earlier MIX rounds
 	sum     progress
 	average mean
 	busiest Diff

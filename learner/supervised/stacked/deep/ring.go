@@ -23,7 +23,7 @@ type ring struct {
 
 // Truth is the label or target of a row, with its weight.
 type Truth struct {
-	Label  int // -1 if it was deleted
+	Label  int // the label's number, or -1 if the label was deleted
 	Target float64
 	Weight float64
 	// Deferred marks a row that gets no step of its own, and is only learned when replays draw it.

@@ -23,9 +23,8 @@ type Row struct {
 // Verdict is what the latest examples show.
 type Verdict int
 
-// The verdicts.
 const (
-	Open    Verdict = iota // nothing new
+	Open    Verdict = iota // no new conclusion
 	Equal                  // all labels arrive equally late
 	Unequal                // some labels arrive sooner
 )

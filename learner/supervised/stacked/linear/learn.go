@@ -12,8 +12,8 @@ const (
 	likely = 0.05
 	// valueRate is the learning rate of a regression. A classifier's rate is 1.
 	valueRate = 0.5
-	// Above exactCount, counts are updated for only a sample of the examples, because a float32 cannot count in steps of 1 beyond
-	// 2²⁴.
+	// Once a count reaches exactCount, only a sample of the examples updates it, because a float32 cannot count in steps of 1
+	// beyond 2²⁴.
 	exactCount = 1 << 20
 )
 

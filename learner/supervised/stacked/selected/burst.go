@@ -67,7 +67,6 @@ func (r Row) New() bool { return 0 < r.Count && r.Count < newRows }
 // Order is how a row relates to those before it.
 type Order uint8
 
-// The orders.
 const (
 	Mixed  Order = iota // the classes are as mixed as is usual for the stream
 	Burst               // the row's class, or another class, is improbably frequent

@@ -109,7 +109,7 @@ func (s *Shape) Place(x float64) (rank float64, bin int) {
 	i += 2 &^ uint64((key-s.keys[(i+2)%cuts])>>63)
 	i += 1 &^ uint64((key-s.keys[(i+1)%cuts])>>63)
 	c := &s.cuts[i%cuts]
-	if x <= c.at { // keys lack the last bit
+	if x <= c.at { // x can be just below the cut, because search keys omit the lowest bit
 		return c.rank, int(i) + 1
 	}
 	return c.rank + (x-c.at)*c.slope, int(i) + 1

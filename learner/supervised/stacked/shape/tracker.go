@@ -27,7 +27,7 @@ type Tracker struct {
 	// Least and Most are the range of the numbers that were within the fences.
 	Least, Most float64
 
-	sample     []entry // by priority
+	sample     []entry // sorted by priority
 	threshold  float32 // the priority at which the sample has no more room
 	built      int     // the size of the sample when the shape was built
 	admitted   int     // the number of entries added since the shape was built or checked
@@ -113,7 +113,7 @@ func (t *Tracker) Plausible(x float64) float64 {
 // Change is what a number has done to a shape.
 type Change uint8
 
-// The changes.
+// The results of Tracker.Add.
 const (
 	Unchanged Change = iota
 	Refined

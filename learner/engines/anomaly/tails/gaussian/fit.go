@@ -69,8 +69,8 @@ func (m *Model) limitUnrelated(rows [][]float64) {
 // independent returns a model without correlations, from the quantiles of the columns that vary.
 func independent(rows [][]float64) (m *Model, used []int) {
 	const (
-		enough      = 128  // numbers for quantiles
-		interdecile = 2.56 // deviations of a normal distribution
+		enough      = 128  // the most values used to estimate a column's quantiles
+		interdecile = 2.56 // the interdecile range of a normal distribution, in standard deviations
 	)
 	m = &Model{}
 	numbers := make([]float64, 0, enough)
