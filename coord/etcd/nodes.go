@@ -293,7 +293,7 @@ func (s *sequential) isNext() clientv3.Cmp {
 	return clientv3.Compare(clientv3.ModRevision(s.counter), "=", s.revision)
 }
 
-// increment takes the number.
+// increment returns the operation that advances the counter past s.number.
 func (s *sequential) increment() clientv3.Op {
 	return clientv3.OpPut(s.counter, strconv.FormatUint(s.number+1, 10))
 }

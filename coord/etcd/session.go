@@ -29,7 +29,7 @@ type session struct {
 
 	mu        sync.Mutex
 	lease     clientv3.LeaseID // 0 if there is none
-	ttl       time.Duration    // as granted
+	ttl       time.Duration    // the lease's TTL, as granted by etcd
 	confirmed time.Time        // when the last answered keepalive was sent
 	abandoned clientv3.LeaseID // lease to revoke before a new one is granted; 0 if none
 	ended     int              // number of leases that were lost
@@ -94,7 +94,7 @@ func (s *session) confirm(lease clientv3.LeaseID, ttl time.Duration, sent time.T
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.lease != lease || !sent.After(s.confirmed) {
-		return // late answer
+		return // the answer is for an old lease, or a later keepalive was already confirmed
 	}
 	wasInvalid := time.Since(s.confirmed) >= validFor(s.ttl)
 	s.set(lease, ttl, sent)

@@ -13,7 +13,7 @@ import (
 // session is the state of a Client's session. It is guarded by Client.mu.
 type session struct {
 	id        string
-	timeout   time.Duration // negotiated
+	timeout   time.Duration // the session timeout negotiated with the server
 	connected bool
 	// confirmed is when the last request was sent that the service has answered
 	// in this session. The time of the answer would not do: it may have been in

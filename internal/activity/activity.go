@@ -51,11 +51,11 @@ type Loss struct {
 // Metrics describe the state of a process. The call and CPU metrics cover the last ten seconds.
 type Metrics struct {
 	Active   bool    `json:"active"` // whether the process accepts calls
-	Calls    float64 `json:"calls"`  // per second
+	Calls    float64 `json:"calls"`  // calls per second
 	P50      float64 `json:"p50"`    // median latency
 	P99      float64 `json:"p99"`
 	CPU      float64 `json:"cpu"`    // share of one core
-	Memory   int64   `json:"memory"` // bytes
+	Memory   int64   `json:"memory"` // memory use in bytes
 	Version  uint64  `json:"version"`
 	Mixed    float64 `json:"mixed"`    // time of the last MIX; 0: never
 	Unshared uint64  `json:"unshared"` // examples learned since the last MIX

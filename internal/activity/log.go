@@ -72,14 +72,14 @@ var (
 	Lines = context.WithValue(context.Background(), kindKey{}, "lines")
 )
 
-// HasLines reports whether ctx is Lines.
+// HasLines reports whether ctx is the context Lines.
 func HasLines(ctx context.Context) bool { return ctx.Value(kindKey{}) == "lines" }
 
 // handler keeps the lines that pass through it.
 type handler struct {
 	slog.Handler
 	log    *Log
-	prefix string // groups, dotted
+	prefix string // the names of the open slog groups, each followed by a dot
 	suffix string // attributes of the logger, rendered
 }
 

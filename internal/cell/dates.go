@@ -12,7 +12,7 @@ import (
 // it does not specify separators, month names or the time of day.
 type DateNotation uint8
 
-// The notations.
+// The notations of dates.
 const (
 	ISOOnly    DateNotation = iota
 	DayFirst                // 31.12.2024

@@ -10,7 +10,7 @@ import (
 // Notation is how the numbers in a column are written.
 type Notation uint8
 
-// The notations.
+// The notations of numbers.
 const (
 	Point   Notation = iota // 1234.5
 	Comma                   // 1234,5 or 1.234,5

@@ -56,7 +56,7 @@ func MkdirAll(dir string) error {
 		err = os.MkdirAll(dir, 0o700)
 	}
 	if o, ok := OwnerOf(parent); ok && err == nil {
-		_ = os.Lchown(dir, o.UID, o.GID) // as in inherit
+		_ = os.Lchown(dir, o.UID, o.GID) // root remains the owner where ownership cannot be changed
 	}
 	return err
 }

@@ -20,7 +20,7 @@ import (
 // Effect is how much of a failed call was executed.
 type Effect int
 
-// The effects.
+// The effects that a failed call can have had.
 const (
 	NoEffect      Effect = iota
 	PartialEffect        // the call ended at its error; in a list, the examples before that stay learned
@@ -32,7 +32,7 @@ type Retry int
 
 // The rules for retries.
 const (
-	Never         Retry = iota // whatever the call's data
+	Never         Retry = iota // no retry can succeed, even with other data
 	WithOtherData              // the call's data are wrong or too large
 	AfterChange                // once the model or the settings have been changed
 	Later                      // once the server can be reached

@@ -29,7 +29,7 @@ var errExpanded = fmt.Errorf("%w: its values and their keys may have %s, which i
 // allocated for what arrives, not for the size that a client declares.
 type body struct {
 	*input
-	content   io.Reader // input, decompressed
+	content   io.Reader // reads input, decompressing it if necessary
 	length    int64     // declared by the client; -1 if unknown
 	ctx       context.Context
 	reading   atomic.Bool

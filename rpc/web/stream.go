@@ -47,7 +47,7 @@ type stream struct {
 	halfDuplex bool
 	execute    func(ctx context.Context, params []byte) ([]byte, error) // makes a call without the pool
 
-	lines   *budget.Account // has the memory for lines
+	lines   *budget.Account // accounts for the memory of request lines
 	reading atomic.Bool     // whether a line is being read
 	results *budget.Budget
 }
@@ -296,7 +296,7 @@ func (s *stream) readLine(ctx context.Context, in *bufio.Reader) ([]byte, error)
 type pausing struct {
 	*stream
 	ctx      context.Context // ends when no more results can be written
-	lifetime context.Context // see site.lifetime
+	lifetime context.Context // ends when the server stops or the token becomes invalid
 }
 
 // ended returns the error for the first line after the end of the request's lifetime.

@@ -121,7 +121,7 @@ type site struct {
 	closing context.Context // ends when the server stops
 
 	evaluations evaluations
-	redacted    evaluations // for the role query
+	redacted    evaluations // the cache of evaluations for callers with the query role
 	intents     intents
 }
 

@@ -19,7 +19,7 @@ const (
 type attempts struct {
 	mu    sync.Mutex
 	since time.Time
-	count map[string]int // by address
+	count map[string]int // failed attempts, by address
 }
 
 // allowed reports whether an address may make another attempt.

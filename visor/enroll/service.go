@@ -40,7 +40,7 @@ const (
 // Roles has the role that each method requires. An invitation is enough to enroll.
 var Roles = map[string]role.Role{MethodEnroll: role.None, methodShared: role.None, MethodIssue: role.Node, MethodKey: role.Node}
 
-// Bounds for arguments.
+// The maximum lengths of arguments, in bytes.
 const (
 	maxRequest = 4096
 	maxHost    = 64
@@ -208,7 +208,7 @@ func (s *Service) issue(ctx context.Context, req *rpc.Request, out []byte) ([]by
 	args := mpack.NewReader(req.Params)
 	d := mpack.Decode(&args)
 	var request []byte
-	var as, name, address string // as: the role
+	var as, name, address string // as is the requested role
 	var seconds uint32
 	d.Tuple(&request, &as, &name, &address, &seconds)
 	if err := d.Err(); err != nil {

@@ -31,7 +31,7 @@ const (
 const (
 	dialLimit    = 1500 * time.Millisecond // allows for one lost packet
 	callLimit    = 3 * dialLimit
-	maxAddresses = 64 // per call
+	maxAddresses = 64 // the maximum number of addresses in one call
 )
 
 // Checker runs an agent's side of the port checks.
@@ -47,7 +47,7 @@ type Reserve func(ctx context.Context, check func(idle, used []int))
 
 // failure is a connection that could not be made.
 type failure struct {
-	From    string `json:"from"` // a host, as is To
+	From    string `json:"from"` // From and To are hosts, without ports
 	To      string `json:"to"`
 	Port    int    `json:"port"`
 	Reason  string `json:"reason"`

@@ -74,7 +74,7 @@ type Options struct {
 	Label   string   // the name that the user has given for the label's column; may be empty
 	Missing []string // the marks for missing values; nil for the usual ones
 
-	OnNA func(column string) // see rowdata.Marks
+	OnNA func(column string) // gets each column in which NA is read as missing; see rowdata.Marks
 
 	Encoding charset.Encoding // the encoding of text files without a byte order mark
 	Record   Record           // where JSON objects have their rows
@@ -98,7 +98,7 @@ type Options struct {
 	Header       string           // "yes" or "no" says whether the first line has the names of the columns
 	Sheet        string           // the name of a workbook's sheet; empty for the first
 	Separator    byte             // a blank stands for any number of blanks and tabs
-	Skip         int              // lines before the table
+	Skip         int              // the number of lines to skip before the table
 	NoQuotes     bool             // quotation marks are ordinary characters
 	Escape       delimited.Escape // delimited.Undecided if the escape is to be guessed
 	SkipBadLines bool             // malformed lines are skipped instead of being errors
@@ -139,7 +139,7 @@ type Reader struct {
 	notes       rowdata.Notes
 	general     []string // notes that are not about a line
 	next        func() (Row, error)
-	complete    Completer // may be nil
+	complete    Completer // adds values to rows after they are read; may be nil
 	categorical map[int32]bool
 	zones       map[int32]*time.Location
 	table       *delimited.Table // nil for other formats

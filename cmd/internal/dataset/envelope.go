@@ -147,7 +147,7 @@ func (s *connectSchema) conversion() *Conversion {
 
 // Record says where JSON objects have their rows. With the zero value, each object is a row itself.
 type Record struct {
-	Path     string // as for Select
+	Path     string // the path of the member with the row, such as payload/after
 	Optional bool   // whether an object without that member is a row itself
 	Raw      bool   // whether the logical types of Kafka Connect stay as they are written
 

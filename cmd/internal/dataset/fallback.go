@@ -23,7 +23,7 @@ type Fallback struct {
 	OnlyAdvises bool // whether messages name the format, but it is never guessed
 
 	examined  bool
-	names     []string         // as in Options
+	names     []string         // the probable column names, from Options.Names
 	format    Format           // the format that the input resembles; empty for none
 	doubtful  bool             // like OnlyAdvises, but set for an input whose format is too uncertain to guess
 	inFolders bool             // whether the user has named only folders

@@ -53,7 +53,7 @@ type sparseRow struct {
 	places []int32    // by column: 1 + the index of its value, or 0
 	words  [][]string // by index of a value; empty for a number
 
-	learned  map[string]bool   // as in Options
+	learned  map[string]bool   // the model's columns, with true for numeric ones
 	learns   bool              // whether a feature that has had a value is a number from then on
 	valued   map[string]bool   // the features that have had a value
 	prefixes map[string]string // the prefix of the features in each namespace with words, by the namespace's column

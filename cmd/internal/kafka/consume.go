@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	maxBatch    = examples.MaxBatch // records between two commits
+	maxBatch    = examples.MaxBatch // the maximum number of records between two commits
 	retryPause  = time.Second
 	stopTimeout = 20 * time.Second // for the last batch after a signal
 )

@@ -54,7 +54,7 @@ type Topic struct {
 	since               string // The value of --since as the user wrote it, or "".
 	sinceTime           time.Time
 	excluded            periods
-	learned             positions.Map // See Continue.
+	learned             positions.Map // The model's positions, at which Open starts; set by Continue.
 	maxRejected         int
 	passUnlabeled       bool
 	join                join.Options

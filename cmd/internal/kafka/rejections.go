@@ -22,7 +22,7 @@ func (e UnlabeledError) Error() string { return string(e) }
 // them: they would be lost once its options or its model are corrected. Streaks are values, which after does not change.
 type streak struct {
 	limit         int  // The length at which the consumer stops, or 0.
-	passUnlabeled bool // See Options.PassUnlabeled.
+	passUnlabeled bool // Whether unlabeled records are exempt from the limit; see Options.PassUnlabeled.
 	learnedBefore bool // Whether the model had learned from the topic when the session began.
 	useful        bool // Whether the session has used any record.
 

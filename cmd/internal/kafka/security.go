@@ -26,7 +26,7 @@ type Security struct {
 	CA, Cert, Key string // the paths of PEM files
 
 	Mechanism, User string // the SASL mechanism and user
-	PasswordFile    string // replaces PasswordVariable
+	PasswordFile    string // a file with the SASL password, used instead of PasswordVariable
 }
 
 // clientOptions returns the client's options for TLS and SASL.

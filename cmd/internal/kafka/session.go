@@ -27,7 +27,7 @@ type session struct {
 	member    *member
 	owned     map[int32]*ownedPartition // A value is nil until it is known where to continue.
 	queue     []*item                   // The records that have left the source, and are not done.
-	streak    streak                    // The rejections directly before the queue.
+	streak    streak                    // The run of rejected records that precedes the queue.
 	unlabeled int                       // How many records without a label were skipped since one was learned.
 	parser    parser
 	limit     int // The most records in the next call.

@@ -21,7 +21,7 @@ type span struct {
 	from      positions.Position
 	continued bool               // Whether the model had a position in the partition.
 	read      bool               // Whether the table has received a record.
-	last      positions.Bookmark // The last such record.
+	last      positions.Bookmark // The last record that the table has received.
 }
 
 func (p *span) pass(x *item) {

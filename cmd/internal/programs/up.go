@@ -39,11 +39,11 @@ type Up struct {
 	Settings Settings // the agent's settings
 	StateDir string   // the agent's state directory
 
-	Voters       int           // as in coordination.Options
-	ReplaceAfter time.Duration // as in coordination.Options
-	Lifetime     time.Duration // as in enroll.Options
+	Voters       int           // how many voters the ensemble aims for at first
+	ReplaceAfter time.Duration // how long a member is down before another machine replaces it
+	Lifetime     time.Duration // how long the certificates of nodes are valid
 
-	Secret  string    // as in enroll.Options
+	Secret  string    // if not empty, any machine that knows it can join
 	Gateway int       // the gateway's port; 0 for none
 	Joined  time.Time // when the machine became a part of the cluster
 	New     bool      // whether it has joined another machine's cluster, and has never had a member of etcd
@@ -51,7 +51,7 @@ type Up struct {
 	Sources wanted.Files
 
 	ServerOptions []string // the options that all servers get
-	MaxServers    int      // as in wanted.Machine
+	MaxServers    int      // the limit on this machine's servers; 0 for the default
 	ListedPort    int      // the port under which "jubatus status" lists the machine
 
 	// Members is called when the members of the ensemble may have changed.

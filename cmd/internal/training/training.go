@@ -56,7 +56,7 @@ type Candidate struct {
 	Coverage               engine.Coverage     // how often a regression's ranges were right in the test
 	Skipped, Weightless    int                 // rows without a label or an id, and with the weight 0
 	Warnings, TestWarnings []string
-	Err                    error // why the method is not comparable
+	Err                    error // the error that excludes the method from the comparison
 }
 
 // Score returns the score of the test, or without a test the score during learning.

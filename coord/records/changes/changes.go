@@ -115,7 +115,7 @@ func (m *ModelVersion) Read(d *mpack.Decoder) {
 
 // Diff describes what a server sends for a MIX.
 type Diff struct {
-	ID   uint64        // random
+	ID   uint64        // a random id of the diff
 	Of   ModelVersion  // the model on which the diff is based
 	Own  VersionVector // this server's changes and those that it replayed for others; all are in the model or diff
 	Kept VersionVector // the changes that all of the server's checkpoints contain
@@ -170,7 +170,7 @@ func (r *Result) Read(d *mpack.Decoder) {
 // Decision is what a server does with the result of a MIX.
 type Decision int
 
-// The decisions.
+// What a server does with the result of a MIX.
 const (
 	// Ignore means that the model already contains the result, or has been cleared since that MIX.
 	Ignore Decision = iota

@@ -63,7 +63,7 @@ func ParseLowWaterMark(text []byte) (f LowWaterMark, err error) {
 func (f LowWaterMark) Text() []byte {
 	text, err := json.Marshal(f)
 	if err != nil {
-		panic(err) // there are only numbers
+		panic(err) // cannot happen: the value has only numbers
 	}
 	return text
 }

@@ -27,8 +27,8 @@ type Report struct {
 	Server  coord.Identity `json:"-"`
 	Type    string         `json:"type"`
 	Name    string         `json:"name"`    // the name of the server's cluster
-	ID      string         `json:"id"`      // see manifest.Server
-	Machine string         `json:"machine"` // see manifest.Server
+	ID      string         `json:"id"`      // the server's id in the manifest
+	Machine string         `json:"machine"` // equal for servers that fail together; see manifest.Server
 
 	// Unreachable has the errors of the probes that have failed, by the address of the peer.
 	Unreachable map[string]string `json:"unreachable,omitempty"`
@@ -83,7 +83,7 @@ func (r Report) cannotReach(peer string) string {
 func (r Report) Text() []byte {
 	text, err := json.Marshal(r)
 	if err != nil {
-		panic(err) // there are only strings
+		panic(err) // cannot happen: the value has only strings
 	}
 	return text
 }

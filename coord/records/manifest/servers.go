@@ -45,7 +45,7 @@ func (s Server) Entry() []byte {
 	}
 	text, err := json.Marshal(s)
 	if err != nil {
-		panic(err) // there are only strings and flags
+		panic(err) // cannot happen: the value has only strings and flags
 	}
 	return text
 }

@@ -64,7 +64,7 @@ func (m Manifest) Text() []byte {
 
 	text, err := json.MarshalIndent(stored{version, "see epoch", m}, "", "  ")
 	if err != nil {
-		panic(err) // there are only numbers and strings
+		panic(err) // cannot happen: the value has only numbers and strings
 	}
 	return text
 }

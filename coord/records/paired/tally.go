@@ -14,8 +14,8 @@ import (
 // Tally is what one incarnation of a proxy has counted in a trial. Its arrays are indexed by wanted.Side, so they stay valid
 // through promotions.
 type Tally struct {
-	Trial       string   `json:"trial"` // as in wanted.Pair
-	Incarnation string   `json:"run"`   // random
+	Trial       string   `json:"trial"` // identifies the comparison; see wanted.Pair
+	Incarnation string   `json:"run"`   // a random id of the proxy's incarnation
 	Calls       [2]Calls `json:"calls"` // the calls that were copied to each side
 	Pairs       Pairs    `json:"pairs"`
 }
@@ -25,7 +25,7 @@ type Calls struct {
 	Copied  uint64 `json:"copied"`            // updates that were executed
 	Missed  uint64 `json:"missed"`            // updates that were not executed, for whatever reason
 	Refused uint64 `json:"refused"`           // updates and predictions that the model has answered with an error
-	Refusal string `json:"refusal,omitempty"` // the last such error
+	Refusal string `json:"refusal,omitempty"` // the last error counted in Refused
 }
 
 // Plus returns the sum of two counts.
@@ -35,7 +35,7 @@ func (c Calls) Plus(o Calls) Calls {
 
 // Pairs has the sums over the examples that two models have answered. All but the counts of examples are weighted.
 type Pairs struct {
-	Models   [2]uint64         `json:"models"` // see trial.ModelID
+	Models   [2]uint64         `json:"models"` // the trial.ModelID of each side's model
 	Measure  trial.Measure     `json:"measure"`
 	Examples uint64            `json:"examples"`
 	Weight   float64           `json:"weight"`

@@ -24,7 +24,7 @@ type Load struct {
 	Save     Save     // the recorded save; it has no parts if there is none
 	Holders  []Holder // the first one has received the call
 	Manifest manifest.Manifest
-	Divided  bool // as in service.Service
+	Divided  bool // whether each server has data that the others lack, even after a MIX
 	Relayed  bool // a proxy has sent the call to all servers
 }
 

@@ -64,11 +64,11 @@ type Call struct {
 	// the next. It is 0 if a client has called this server directly.
 	Number       uint64
 	Epoch, Mixes uint64 // as in the server's changes.ModelVersion
-	Model        uint64 // as in Part
+	Model        uint64 // the changes.ModelVersion.Name of the server's model, or 0 if unknown
 
 	Manifest manifest.Manifest
 	Running  manifest.Servers // the registered members
-	Divided  bool             // as in service.Service
+	Divided  bool             // whether each server has data that the others lack, even after a MIX
 }
 
 // Add returns s updated with the file that the call c has written.

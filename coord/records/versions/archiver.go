@@ -36,7 +36,7 @@ type Archiver struct {
 	mu        sync.Mutex
 	interrupt context.CancelFunc   // cancels the latest scheduled archiving
 	commands  int                  // the number of commands that hold or wait for turn
-	next      time.Time            // see Due
+	next      time.Time            // when the next check for changes is due
 	origin    activity.Replacement // the argument of the last call of Due
 	failure   error                // the error of the last attempt to keep a scheduled version
 	failures  int                  // the number of consecutive failures

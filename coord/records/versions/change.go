@@ -47,7 +47,7 @@ type State struct {
 	fresh bool
 }
 
-// stateOf combines at least one report.
+// stateOf combines reports into a State. There must be at least one.
 func stateOf(reports []Report) State {
 	first := reports[0]
 	s := State{Epoch: first.Epoch, Config: first.Config, Incarnations: map[string]Tally{}, Examples: first.Examples, fresh: first.Epoch == 0}

@@ -30,7 +30,7 @@ const (
 	format = 1 // the version of Entry's format
 
 	dataFile, entryFile = ".data", ".json"
-	maxEntry            = 16 << 20 // bytes
+	maxEntry            = 16 << 20 // the maximum size of an entry or lineage file, in bytes
 )
 
 // checkID returns an error unless a text can be the name of a history's folder.

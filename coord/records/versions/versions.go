@@ -54,7 +54,7 @@ func Find(entries []Entry, number uint64) (Entry, bool) {
 // Policy says how often versions are kept, and for how long.
 type Policy struct {
 	Every time.Duration `json:"every"`
-	For   time.Duration `json:"for"` // 0: none are kept
+	For   time.Duration `json:"for"` // how long versions are kept; 0 keeps none
 }
 
 const day = 24 * time.Hour

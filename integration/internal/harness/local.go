@@ -81,7 +81,7 @@ func (s *LocalMachine) Request(path, body string, headers ...string) (status int
 		return 0, err.Error()
 	}
 	defer answer.Body.Close()
-	all, _ := io.ReadAll(answer.Body) // the text is incomplete then
+	all, _ := io.ReadAll(answer.Body) // after an error, the partial text is returned
 	return answer.StatusCode, string(all)
 }
 

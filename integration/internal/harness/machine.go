@@ -19,7 +19,7 @@ import (
 type Machine struct {
 	IP      string
 	Dir     string     // stands in for the machine's disk
-	Bin     string     // see Links
+	Bin     string     // the directory with the links to the program; see Links
 	inner   int        // a process in the namespace
 	space   string     // the namespace's name in /proc
 	Port    string     // the network's end of the virtual cable

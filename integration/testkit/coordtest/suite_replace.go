@@ -80,7 +80,7 @@ func testReplaceInterrupted(t *testing.T, e *env) {
 	c := e.client()
 	path := e.path("node")
 	e.mkdir(c, path)
-	var mine sync.Map // versions
+	var mine sync.Map // the versions that successful calls have returned
 	var replaced, uncertain atomic.Int64
 	var stop atomic.Bool
 	var wg sync.WaitGroup

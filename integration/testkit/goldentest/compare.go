@@ -8,7 +8,7 @@ import (
 // Order determines in which respects the order of lists may differ.
 type Order string
 
-// The orders.
+// How the order of list elements counts when results are compared.
 const (
 	AsIs   Order = ""       // the order must match
 	Set    Order = "set"    // lists may be in any order, at every depth

@@ -14,7 +14,7 @@ func (x *Transcript) Comparable() []Call {
 var corrected = map[string]int{
 	// After loading a model, distances are not measured by cosine.
 	"clustering-small-dbscan-cosine": 53,
-	// Some values are ignored.
+	// The original ignores some values.
 	"clustering-gmm":                   14,
 	"clustering-small-gmm":             23,
 	"clustering-small-gmm-compressive": 23,

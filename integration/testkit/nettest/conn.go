@@ -20,7 +20,7 @@ type conn struct {
 	received bytes.Buffer
 	closed   bool
 	finished bool        // whether this end writes no more
-	deadline time.Time   // for reading
+	deadline time.Time   // the read deadline
 	timer    *time.Timer // wakes readers at the deadline
 }
 

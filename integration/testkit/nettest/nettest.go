@@ -68,7 +68,7 @@ func Client(t testing.TB, addr string) *rpc.Client {
 type network struct {
 	mu        sync.Mutex
 	listeners map[string]*listener // by address
-	port      int                  // the last one that was assigned
+	port      int                  // the last port that was assigned
 }
 
 func (n *network) listen(addr *net.TCPAddr) (net.Listener, error) {

@@ -59,7 +59,7 @@ const checkPeriod = time.Second
 // connections within a second. If they are invalid, the last valid state remains.
 type Folder struct {
 	dir    string
-	client bool // see OpenClient
+	client bool // whether the folder was opened with OpenClient
 
 	mu      sync.Mutex
 	checked time.Time
@@ -83,9 +83,9 @@ type state struct {
 	revoked []string
 	tokens  []token.Token
 	server  *tls.Config
-	http1   *tls.Config // the same without HTTP/2
+	http1   *tls.Config // a copy of server without HTTP/2
 
-	authorities []*x509.Certificate // those in trusted
+	authorities []*x509.Certificate // the certificates in the pool trusted
 }
 
 // Open reads the folder of a node.

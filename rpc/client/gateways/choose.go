@@ -130,11 +130,11 @@ func within(ctx context.Context, patience time.Duration) time.Duration {
 // search is the state of find.
 type search struct {
 	tried      []*gateway // the gateways that the call has already tried
-	excluded   []*gateway // tried, plus the candidates
-	preferred  *gateway   // as in choose
+	excluded   []*gateway // the gateways in tried and in candidates
+	preferred  *gateway   // wins among equally healthy gateways; may be nil
 	candidates []candidate
 	began      time.Time
-	since      time.Time     // answers from this time on count
+	since      time.Time     // only answers after this time show that a gateway is alive
 	patience   time.Duration // how long to wait for a ping before the next gateway is pinged
 }
 

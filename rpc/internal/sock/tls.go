@@ -194,8 +194,8 @@ type records struct {
 	r, w  int  // buf[r:w] has been received
 	left  int  // bytes of the current record that have not been returned
 	full  bool // the last read filled the buffer
-	small int  // see smallReads
-	now   bool // do not wait for more
+	small int  // counts reads that needed little of the buffer; see smallReads
+	now   bool // whether Read returns without waiting for more input
 }
 
 // Read implements io.Reader.

@@ -35,7 +35,7 @@ type Budget struct {
 
 	mu       sync.Mutex
 	accounts map[*Account]struct{} // the accounts that hold or want memory
-	shared   map[shared]int        // how many replies have a part
+	shared   map[shared]int        // how many replies refer to each shared part
 	serial   uint64
 	waiting  bool
 	freed    chan struct{} // closed when memory is released while an account waits

@@ -8,7 +8,7 @@ import (
 // request is an account whose owner waits for its client or for memory.
 type request struct {
 	account *Account
-	serial  uint64 // lower for older ones
+	serial  uint64 // the order of arrival; lower for older requests
 	size    int64
 	wanted  int64 // additional bytes that the request waits for
 	waits   bool  // the others must make room for it

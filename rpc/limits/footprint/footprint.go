@@ -57,7 +57,7 @@ func (l *Limit) Reserve(ctx context.Context, req *rpc.Request, m *service.Method
 	if l.free.TryAcquire(need) {
 		return need, nil
 	}
-	waited := context.Canceled // unless Pause waits
+	waited := context.Canceled // stays set if Pause does not call the function
 	err := req.Pause(func() { waited = l.free.Acquire(ctx, need) })
 	switch {
 	case waited != nil:

@@ -51,7 +51,7 @@ type Ticket struct {
 
 	model   *model
 	issued  time.Time
-	place   *list.Element // in model.waiting
+	place   *list.Element // the ticket's element in model.waiting
 	running bool
 }
 

@@ -25,7 +25,7 @@ type Catalog struct{ state atomic.Pointer[state] }
 
 type state struct {
 	all     []activity.Cluster
-	byName  map[string][]*Model // also by key
+	byName  map[string][]*Model // the models by name, and also by Model.Key
 	partial bool                // there may be further models
 }
 

@@ -48,7 +48,7 @@ func (id ID) Numbered(number uint8) ID { return id&^MaxNumber | ID(number) }
 
 // An ID is the last surplus argument of predict: a text of prefix and 16 hexadecimal digits.
 const (
-	prefix = "\xb8attempt:" // with the text's header
+	prefix = "\xb8attempt:" // the first byte is the MessagePack string header
 	digits = 16
 )
 

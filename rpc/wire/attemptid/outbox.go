@@ -11,7 +11,7 @@ import (
 
 // Limits of an outbox, for each destination.
 const (
-	maxWaiting = 1 << 16 // further IDs are dropped
+	maxWaiting = 1 << 16 // IDs per destination; further ones are dropped
 	// patience is how long a destination may fail before its IDs are dropped. A machine may be rebooting.
 	patience              = time.Hour
 	firstPause, lastPause = 50 * time.Millisecond, 2 * time.Second
@@ -32,7 +32,7 @@ type Outbox struct {
 	senders sync.WaitGroup
 
 	mu      sync.Mutex
-	waiting map[Destination][]ID // each key has a goroutine
+	waiting map[Destination][]ID // queued IDs; one goroutine sends to each destination
 	idle    chan struct{}        // closed while waiting is empty
 }
 

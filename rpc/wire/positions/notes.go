@@ -13,7 +13,7 @@ import (
 // while its source has the same generation.
 const (
 	noteSeparator = "#"
-	bookmarkNote  = "#last"    // See Bookmark.
+	bookmarkNote  = "#last"    // The last record that the model has received; see Bookmark.
 	epochNote     = "#epoch"   // See LeaderEpoch.
 	clearedNote   = "#cleared" // The source's position at the last clear.
 	gapNote       = "#gap/"    // It is followed by GENERATION/FROM; see Gap.

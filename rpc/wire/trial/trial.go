@@ -87,7 +87,7 @@ type Score struct {
 
 // Report is what a server adds to a result.
 type Report struct {
-	Model   uint64 // see ModelID
+	Model   uint64 // identifies the model that was scored; see ModelID
 	Measure Measure
 	Scores  []Score
 	Datum   []byte // the predicted datum, for the method label; otherwise nil

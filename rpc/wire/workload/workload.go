@@ -19,7 +19,7 @@ const Method = "__workload__"
 // Class says how the calls of a method relate to the model's learning server.
 type Class uint8
 
-// The classes.
+// The classes of calls.
 const (
 	Other      Class = iota // no server is better for these calls than another
 	Query                   // the calls should reflect the latest updates

@@ -124,10 +124,10 @@ func (a Address) Reachable() bool { return a.reach() == network }
 type reach int
 
 const (
-	network   reach = iota // from other machines
+	network   reach = iota // reachable from other machines
 	nearby                 // from this machine's containers and virtual machines, or over a link without DHCP
 	unplugged              // from other machines once there is a carrier, which a booting server may still wait for
-	loopback               // from this machine
+	loopback               // reachable only from this machine
 	nowhere                // from nowhere: the interface is down, or is a bridge without guests
 )
 

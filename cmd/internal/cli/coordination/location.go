@@ -30,12 +30,12 @@ const DefaultZooKeeper = "localhost:2181"
 // Flags are the options that all processes of a cluster have, except for
 // --zookeeper, which each program declares itself with its own description.
 type Flags struct {
-	Cluster string // the list of slots
+	Cluster string // the ensemble's slots, as given with --cluster
 	Dir     string // directory of slots; empty for the default
 	Slot    string // this machine's slot; empty for the one with its address
 	TLS     string // directory of certificates; empty for none
 
-	// Insecure is as in ensemble.Config.
+	// Insecure allows a cluster without certificates; see ensemble.Config.
 	Insecure bool
 }
 
@@ -61,8 +61,8 @@ func DeclareCluster(o *option.Set) *string {
 // Location is the location of the coordination service. At most one of the
 // lists is set, or none for a standalone server.
 type Location struct {
-	ZooKeeper string // host:port,...
-	Cluster   string // host:port,...
+	ZooKeeper string // ZooKeeper's addresses: host:port,...
+	Cluster   string // the ensemble members' addresses: host:port,...
 
 	TLS *cert.Folder // for connections to a cluster; nil for none
 

@@ -40,7 +40,7 @@ type Options struct {
 	Slot string // which slot is this machine's; empty: the one with its address
 	Host bool   // whether to host this machine's slot, if it has one
 
-	Insecure bool // as in ensemble.Config
+	Insecure bool // allows a cluster without certificates; see ensemble.Config
 
 	// Offer, Voters and ReplaceAfter are as in ensemble.Config.
 	Offer        bool

@@ -24,7 +24,7 @@ const levelTrace = slog.LevelDebug - 4
 // Format is the format of log lines.
 type Format string
 
-// The formats.
+// The formats of log entries.
 const (
 	Text Format = "text" // the original's format
 	JSON Format = "json"
@@ -104,7 +104,7 @@ func (l *Log) use(outs []output) error {
 type handler struct {
 	log    *Log
 	suffix string     // attributes of the logger, rendered
-	prefix string     // groups, dotted
+	prefix string     // the names of the open slog groups, each followed by a dot
 	least  slog.Level // minimum level
 }
 

@@ -14,7 +14,7 @@ func Pauses() wait.Backoff { return wait.Backoff{First: 200 * time.Millisecond, 
 
 // Policy says how long to retry. The zero value makes one attempt.
 type Policy struct {
-	Limit  time.Duration   // from the first failure
+	Limit  time.Duration   // how long to keep retrying after the first failure
 	Stop   <-chan struct{} // ends the waiting, but not an attempt; may be nil
 	Notify func(error)     // is called before a call's first pause; may be nil
 }

@@ -33,7 +33,7 @@ type driver struct {
 	work        *workload
 	recorder    *recorder
 	begin       time.Time // when the first call begins
-	until       time.Time // no call begins later
+	until       time.Time // the deadline for starting calls
 	connections int
 	pipeline    int           // calls that a connection of a closed loop has in flight
 	rate        float64       // calls per second in an open loop; 0 for a closed loop
@@ -43,7 +43,7 @@ type driver struct {
 	calls    sync.WaitGroup // counts the calls in flight
 	inFlight atomic.Int64
 	stopped  atomic.Bool // no more calls begin
-	closing  atomic.Bool // results no longer count
+	closing  atomic.Bool // set when further responses are to be ignored
 	unsent   int         // calls of an open loop that were due but not sent
 	full     bool        // whether the calls in flight have reached maxInFlight
 }

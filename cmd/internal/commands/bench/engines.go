@@ -9,7 +9,7 @@ import (
 // operation is a method with generated arguments.
 type operation struct {
 	method string
-	args   func(g *generator) []any // after the cluster's name
+	args   func(g *generator) []any // generates the arguments that follow the cluster's name
 	bulk   bool                     // whether a call carries several datums
 	extra  bool                     // whether the method is only called when the user names it
 }

@@ -43,7 +43,7 @@ type stream struct {
 	gateways *gateways.Client
 	pipeline *gateways.Pipeline
 	query    bool            // whether the method only reads
-	stopped  context.Context // ends with a signal
+	stopped  context.Context // canceled when a signal arrives
 	pending  []*line         // sent and not printed, in order
 	retrying bool            // whether a pending line was retried, so that new lines wait for all pending ones
 	large    int             // how many pending lines are large updates

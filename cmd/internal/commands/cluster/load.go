@@ -43,7 +43,7 @@ func chosen(all []backup.Cluster, names []string) ([]backup.Cluster, error) {
 
 type loadOptions struct {
 	location
-	wait int // seconds
+	wait int // --wait: how many seconds to wait for the models
 
 	files []string // the first argument, and the model files after it
 	names []string // the other arguments, which name clusters

@@ -32,8 +32,8 @@ func (o *membersOptions) print(c *cli.Context, jubactl func(args []string) int) 
 // changeOptions are the options of "cluster add", "remove" and "replace".
 type changeOptions struct {
 	location
-	wait  int             // seconds
-	slots []ensemble.Slot // the arguments
+	wait  int             // --wait: how many seconds to wait for the change
+	slots []ensemble.Slot // the member addresses given as arguments
 }
 
 func (o *changeOptions) flags() []cli.Flag {
@@ -105,7 +105,7 @@ func without(slots, remove []ensemble.Slot) []ensemble.Slot {
 
 type votersOptions struct {
 	location
-	number int // the argument
+	number int // the requested number of voters
 }
 
 func (o *votersOptions) parse(args []string) (err error) {

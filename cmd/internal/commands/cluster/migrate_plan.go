@@ -31,7 +31,7 @@ func (d destination) uses(name string) bool {
 
 // migration is what a restore does with each cluster.
 type migration struct {
-	create    map[string]wanted.Model // by name
+	create    map[string]wanted.Model // the models to create, by name
 	replace   []backup.Cluster        // existing models, whose data the backup replaces
 	configure []backup.Cluster        // clusters that have only a configuration
 	skip      []backup.Cluster        // clusters with only a configuration, which would make a name ambiguous

@@ -31,8 +31,8 @@ import (
 type restoreOptions struct {
 	location
 	force, noModels bool
-	wait            int    // seconds
-	file            string // the argument
+	wait            int    // --wait: how many seconds to wait for the models
+	file            string // the path of the backup archive
 }
 
 func (o *restoreOptions) flags() []cli.Flag {

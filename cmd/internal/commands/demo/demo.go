@@ -27,7 +27,7 @@ import (
 
 const (
 	typ         = "classifier"
-	name        = "demo" // of the cluster
+	name        = "demo" // the name of the demo's cluster
 	servers     = 3
 	stepTimeout = time.Minute
 	callTimeout = 10 * time.Second

@@ -174,7 +174,7 @@ type update struct {
 	// These fields are only set with --config.
 	model        recorded
 	before, text string        // the stored configuration and the new one
-	next         *config.Value // text, parsed
+	next         *config.Value // the new configuration, parsed from text
 }
 
 func (r *run) update(o *updateOptions) error {

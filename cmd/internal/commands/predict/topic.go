@@ -55,7 +55,7 @@ type answerer struct {
 	choices  examples.Choices
 	envelope envelope
 	names    []string  // the names of the answer columns
-	warnings []string  // about the model
+	warnings []string  // warnings about the model
 	scoring  []string  // the warnings of chooseScoring
 	compared time.Time // when the records were last checked for skew
 

@@ -8,7 +8,7 @@ type Escape uint8
 // The escapes. With the zero value, the escape is guessed from the text.
 const (
 	Undecided Escape = iota
-	Doubled          // "", as in RFC 4180
+	Doubled          // a quotation mark is written as "", as in RFC 4180
 	Backslash        // \", and \\ for a backslash, as Spark writes
 )
 

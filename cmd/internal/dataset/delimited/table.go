@@ -31,8 +31,8 @@ type Options struct {
 	// TakesWhole, unless it is nil, reports whether a malformed line of a table with one column is that column's value.
 	TakesWhole func(line string) bool
 
-	Names *rowdata.Names // gets the columns
-	Notes *rowdata.Notes // gets the notes
+	Names *rowdata.Names // receives the names of the columns
+	Notes *rowdata.Notes // receives the notes about rows
 }
 
 // Table reads the rows of a table, from a text with separators or from a sheet.
@@ -50,7 +50,7 @@ type Table struct {
 	bare    bool // rows have no Fields
 	lazy    bool // plain rows have neither Values nor Fields
 
-	takesWhole func(line string) bool // may be nil
+	takesWhole func(line string) bool // reports whether a malformed line is the only column's value; may be nil
 
 	headerEnd int // the last line before the rows, or 0
 
@@ -59,7 +59,7 @@ type Table struct {
 
 	values    []rowdata.Value // the values of the last row, whose memory the next row reuses
 	held      *rowdata.Record // the record after the empty rows that have not been returned yet
-	empty     int             // the number of these empty rows
+	empty     int             // the number of empty rows that have not been returned yet
 	emptyLine int             // the line of the first of these empty rows
 }
 

@@ -37,7 +37,7 @@ type Options struct {
 	// Dates states the notations of the times.
 	Dates dates.Option
 
-	eventNotation, outcomeNotation cell.DateNotation // See WithNotations.
+	eventNotation, outcomeNotation cell.DateNotation // The notations of the time columns, set by WithNotations.
 }
 
 // Outcome is what has happened to the event with an id.

@@ -35,7 +35,7 @@ type partition struct {
 
 	live     bool    // Whether the end has been reached, so that further records have just arrived.
 	arrivals []int64 // The times of the latest records that have arrived without a pause of quiet between them.
-	arrived  int64   // When the last of these arrived.
+	arrived  int64   // When the last record in arrivals arrived.
 }
 
 // tick advances the clock over a record, and returns how far its time is behind that of earlier records.

@@ -89,7 +89,7 @@ func namesAnswers(header, fields []string, rows []rowdata.Record) bool {
 
 // contrast is how the fields of a row compare with the columns below them.
 type contrast struct {
-	values     int      // fields that occur in their columns
+	values     int      // the number of fields whose value also occurs in the column below
 	captions   []string // texts above numbers or times
 	newTexts   int      // texts above other texts
 	questions  int      // the newTexts that are questions above a few categories

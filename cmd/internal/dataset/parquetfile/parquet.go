@@ -31,8 +31,8 @@ type Options struct {
 	Learned        map[string]bool // has the columns of the model as its keys, with true for numbers
 	MayLackColumns bool            // whether the model may have edition 1, which does not record its columns
 
-	Names *rowdata.Names // gets the columns
-	Notes *rowdata.Notes // gets the notes about rows
+	Names *rowdata.Names // receives the names of the columns
+	Notes *rowdata.Notes // receives the notes about rows
 }
 
 // Reader reads the rows of a Parquet file. Nested values have the names that they have in a datum.

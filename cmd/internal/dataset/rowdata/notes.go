@@ -8,7 +8,7 @@ import (
 // Remark is what is unusual about a line.
 type Remark string
 
-// The remarks.
+// The remarks that notes make about lines of the input.
 const (
 	BeforeTable    Remark = "skipped before the table"
 	Units          Remark = "skipped as units below the names of the columns"

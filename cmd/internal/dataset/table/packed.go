@@ -96,7 +96,7 @@ func (r packedRows) All(yield func(int, dataset.Row) bool) {
 	}
 }
 
-const touched = 16 // rows that touch loads at once
+const touched = 16 // how many rows touch prefetches at once
 
 // touch prefetches the start of several rows into the processor's cache. Shuffled rows are far from each other,
 // and the processor can wait for many at once. The result only keeps the compiler from removing the loads.

@@ -21,7 +21,7 @@ import (
 // not identify a model, so each name has a directory for them, which stays through promotions. It implements wanted.Saves.
 type Models struct {
 	Saves string // the parent of the directories for saves
-	Base  string // as in States
+	Base  string // the base directory of the servers' state; see States
 	Log   *slog.Logger
 }
 

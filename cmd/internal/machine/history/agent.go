@@ -79,7 +79,7 @@ func (a *Agent) Run(ctx context.Context, c coord.Coordinator, cached func() (*wa
 	var running sync.WaitGroup
 	defer running.Wait()
 	running.Go(func() { a.Store.Guard(ctx, a.Log) })
-	workers := map[string]*worker{} // by history
+	workers := map[string]*worker{} // one worker for each version history
 	var last *wanted.Record
 	var models map[string]Model // the models of the last record
 	var orphans map[string]time.Time

@@ -101,7 +101,7 @@ func (c Client) KeepCluster(ctx context.Context, typ, cluster string, r versions
 // Found is what the connected machines have of a model's versions.
 type Found struct {
 	Model
-	listings map[string]versions.Listing // by machine
+	listings map[string]versions.Listing // each machine's list of versions, by machine name
 	err      error                       // the errors of the model's machines that have not answered
 }
 

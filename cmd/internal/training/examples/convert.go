@@ -60,7 +60,7 @@ type Converter struct {
 	known        knownLabels
 	learns       bool     // whether weights are sent
 	scales       *scales  // nil unless the rows are from a topic
-	refusesCodes bool     // see checkCode
+	refusesCodes bool     // whether targets such as -999 are rejected; see checkCode
 	doubts       []string // warnings about how the columns are read
 	bad          problems // the values that did not fit their columns since the last Reset
 	FirstRequest string   // the data of the first row as JSON, or "" if that is long; set by ForTraining

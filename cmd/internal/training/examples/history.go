@@ -31,7 +31,7 @@ func (k *Knowledge) CheckHistory(names []string, fixed bool) error {
 	return nil
 }
 
-// chooseHistory gives the named columns a history, and uses them as texts.
+// chooseHistory marks the named columns as having a history. chosenUses makes them texts.
 func (s *schema) chooseHistory(t *table.Table, names []string) error {
 	for _, name := range names {
 		i, err := s.find(t, name)

@@ -36,7 +36,7 @@ type schema struct {
 
 	weight   int  // the index of the column with the weights, or noLabel
 	time     int  // the index of the column of --time, or noLabel
-	guessing bool // as in Choices
+	guessing bool // whether the model accepts guessed kinds and weights
 
 	unlearned func(name string) bool // reports whether to leave out a column that the first rows lack; may be nil
 	renames   *renames               // nil unless a model answers the records of a topic
@@ -63,7 +63,7 @@ type Choices struct {
 	Server                string // the type of the server or the model file; empty for a new model
 	kinds                 bool   // whether the model knows the kinds of columns, as in edition 2
 	guessing              bool   // whether it takes guessed kinds and weights, as in edition 3
-	continues             bool   // whether it has learned before
+	continues             bool   // whether the model has learned before
 	Strict                bool   // whether the first rows of an endless table must fit the model, like those of a file
 	NGrams                bool   // whether texts get n-grams
 	Undeclared            bool   // whether its configuration cannot say which columns are rare

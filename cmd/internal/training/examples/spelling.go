@@ -15,7 +15,7 @@ type evidence struct {
 	point, comma  int              // how many values are numbers only with this decimal mark
 	ambiguous     string           // a value that is a number with either mark, such as 1.500 or 1,500
 	commas, marks bool             // whether a number has a comma, and whether one has any mark
-	sizes         map[string]sizes // by unit
+	sizes         map[string]sizes // the magnitudes of the column's numbers, by unit
 }
 
 // evidenceOf examines the values of a column, with their counts. It finds none in a column of texts.

@@ -37,14 +37,14 @@ type stats struct {
 	predicts      bool // whether it is an input of a model that has a label and records its columns
 	counted       bool // whether different values are counted even if the file declares them as numbers
 	categorical   bool // whether the file declares the column as categorical
-	guessing      bool // as in Choices
+	guessing      bool // whether the model accepts guessed kinds and weights
 
 	spelling  cell.Spelling
 	wide      bool             // whether a value has full-width digits or signs
 	narrows   bool             // whether full-width characters are read like their ASCII forms
 	decided   bool             // whether the file or the user says which decimal mark it has
 	ambiguous string           // a number whose value depends on a decimal mark that had to be guessed
-	sizes     map[string]sizes // by unit
+	sizes     map[string]sizes // the magnitudes of the column's numbers, by unit
 	either    string           // a number that is valid with either decimal mark
 	numbers   span
 	typed     bool // whether the file declares a value as a number

@@ -28,7 +28,7 @@ type Reader struct {
 	*table.Table
 	Columns                  Columns // the names of the columns
 	user, item, rating, time int     // the indexes of the columns; -1 for none
-	decimal                  string  // as in examples.Choices
+	decimal                  string  // the decimal separator: "point", "comma" or empty
 	dates                    dates.Option
 	notation                 cell.DateNotation // the notation of the times
 

@@ -16,7 +16,7 @@ type Score struct {
 	Users      int     `json:"users"`
 	NDCG       float64 `json:"ndcg_at_10"`
 	Popularity float64 `json:"popularity_ndcg_at_10"`
-	Random     string  `json:"random_because,omitempty"` // as in Holdout
+	Random     string  `json:"random_because,omitempty"` // why the test ratings are a random sample, or empty
 }
 
 const (

@@ -90,7 +90,7 @@ func (s *Score) smooth() (points [][2]float64) {
 			sum -= s.curve[from].sum
 			from++
 		}
-		// The first answers say little.
+		// Skip points that are based on too few answers.
 		if rows >= min(window, 10) {
 			points = append(points, [2]float64{float64(total), s.metric(max(sum, 0), rows)})
 		}

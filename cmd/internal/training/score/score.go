@@ -53,7 +53,7 @@ type segment struct {
 	sum  float64 // the part of Score.model for these rows
 }
 
-// Limits of what is kept.
+// Limits on what a Score stores.
 const (
 	maxMistakes = 10000 // different kinds of mistakes
 	maxSegments = 400
