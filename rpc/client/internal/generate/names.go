@@ -56,7 +56,7 @@ func exported(name string) string {
 	return b.String()
 }
 
-// unexported is exported with a small first letter.
+// unexported returns the same Go name as the function exported, but with a small first letter.
 func unexported(name string) string {
 	first, rest, _ := strings.Cut(name, "_")
 	if rest == "" {
