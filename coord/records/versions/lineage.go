@@ -122,7 +122,7 @@ func (l Lineage) At(entries []Entry, t time.Time) (Entry, error) {
 	case len(until) == 0:
 		return Entry{}, fmt.Errorf("there is no version from %s or earlier: the first is %d, of %s", when, entries[0].Number, entries[0].When())
 	}
-	return Entry{}, fmt.Errorf("no version has the model of %s, which began with the %s at %s. activity.Version %d is from before that: to use it, give its number",
+	return Entry{}, fmt.Errorf("no version has the model of %s, which began with the %s at %s. Version %d is from before that: to use it, give its number",
 		when, origin.Cause, origin.Time.Local().Format(time.DateTime), until[len(until)-1].Number)
 }
 

@@ -38,7 +38,7 @@ func TestLineage(t *testing.T) {
 			t.Errorf("after the %s, the last is %d and the ancestors are %v, want %s and %s", c.Cause, last.Number, ancestors, c.last, c.ancestors)
 		}
 	}
-	for minute, want := range map[int]string{5: "the first is 1", 15: "1", 21: "1", 30: "the load at", 35: "4", 45: "Version 5 is from before", 55: "3"} {
+	for minute, want := range map[int]string{5: "the first is 1", 15: "1", 21: "1", 30: "the load at", 35: "4", 45: ". Version 5 is from before", 55: "3"} {
 		e, err := l.At(entries, at(minute))
 		if got := fmt.Sprint(e.Number); err == nil && got != want || err != nil && (len(want) == 1 || !strings.Contains(err.Error(), want)) {
 			t.Errorf("minute %d selects %s, %v; want %s", minute, got, err, want)
