@@ -1,7 +1,7 @@
-// Package adaptive stores and learns the weights of linear models that choose
-// their own learning rates: one for each feature, which falls as the feature is
-// learned from (AdaGrad; Duchi, Hazan, Singer 2011). Nothing has to be
-// configured, and servers that share their weights through MIX count for each
+// Package adaptive has the linear models of editions 1 and 2 of the method adaptive; package stacked has edition 3.
+//
+// The models choose their own learning rates: one for each feature, which falls as the feature is learned from (AdaGrad;
+// Duchi, Hazan, Singer 2011). Nothing has to be configured, and servers that share their weights through MIX count for each
 // feature by how much they have learned about it.
 package adaptive
 

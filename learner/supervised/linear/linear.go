@@ -1,4 +1,4 @@
-// Package linear stores the weights of linear models, by feature and label.
+// Package linear stores the weights of the original's linear methods, such as PA and AROW, by feature and label.
 package linear
 
 import (

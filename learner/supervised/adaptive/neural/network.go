@@ -1,4 +1,4 @@
-// Package neural is the nonlinear part of the method adaptive: a small neural network for columns
+// Package neural is the nonlinear part of the method adaptive before edition 3: a small neural network for columns
 // that are numbers or categories. It learns in one pass by replaying recent rows, and its answer is
 // blended with that of the linear model by how well each has predicted lately.
 //
