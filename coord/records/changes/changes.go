@@ -68,7 +68,8 @@ type ModelVersion struct {
 
 // Same reports whether two servers have the same model, as far as their names show that.
 func (m ModelVersion) Same(o ModelVersion) bool {
-	return m.Name == o.Name && m.Epoch == o.Epoch || m.Unknown || o.Unknown
+	bothKnown := !m.Unknown && !o.Unknown
+	return !bothKnown || m.Name == o.Name && m.Epoch == o.Epoch
 }
 
 // Newer reports whether m takes precedence over a different model. The order is the same on all servers.

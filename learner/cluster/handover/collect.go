@@ -59,7 +59,10 @@ func (d *driver) collect(ctx context.Context, registered manifest.Servers, rejoi
 	if again {
 		d.repeats = d.repeats[1:]
 	}
-	if d.copies() == 1 || !p.Owner(d.id) || !rejoining && !again && !x.releasing && !(behind && (all || d.attempted != version)) {
+	// While members are missing, a server that is behind tries only once for each version of the ring.
+	catchesUp := behind && (all || d.attempted != version)
+	due := rejoining || again || x.releasing || catchesUp
+	if d.copies() == 1 || !p.Owner(d.id) || !due {
 		return nil
 	}
 	if d.Epoch() != p.Stamp.Epoch { // the other members would mistake this server's data for that of the new epoch

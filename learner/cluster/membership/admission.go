@@ -137,7 +137,8 @@ func prefer(a Admission, own changes.ModelVersion, joined bool, other *changes.M
 	if other != nil {
 		err = a.Check(*other)
 	}
-	if joined && a.Check(own) == nil && (err != nil || !other.Newer(own) && !other.Rivals(own)) {
+	otherMayPrevail := err == nil && (other.Newer(own) || other.Rivals(own))
+	if joined && a.Check(own) == nil && !otherMayPrevail {
 		return ErrNotNewer
 	}
 	return err

@@ -54,7 +54,9 @@ func Enroll(now manifest.Manifest, registered manifest.Servers, c Candidate) (ma
 // if the server's model is not good enough for that.
 func Upgrade(legacy manifest.Manifest, registered manifest.Servers, actives []coord.Identity, c Candidate, cluster, config string) manifest.Manifest {
 	next := legacy.Raise(c.Own.Epoch, nil).Admit(c.Server, registered)
-	if c.Disk && !legacy.Admits(c.Own) || c.Own.Epoch < legacy.Epoch.Number || !next.Admits(c.Own) {
+	lacksRequiredChanges := c.Disk && !legacy.Admits(c.Own)
+	earlierEpoch := c.Own.Epoch < legacy.Epoch.Number
+	if lacksRequiredChanges || earlierEpoch || !next.Admits(c.Own) {
 		return legacy
 	}
 	for _, s := range registered {

@@ -201,7 +201,8 @@ func (s *Store) Read(model changes.ModelVersion, incarnation uint64, do func(fro
 
 	_, err = v.Read(first, func(_ uint64, content []byte, _ journal.Progress) error {
 		b, err := ReadBatch(new(mpack.NewReader(content)))
-		if usable := b.Incarnation == incarnation && b.Epoch == model.Epoch && b.After <= has; err != nil || !usable {
+		usable := b.Incarnation == incarnation && b.Epoch == model.Epoch && b.After <= has
+		if err != nil || !usable {
 			return err
 		}
 		return b.each(func(number uint64, record []byte) error {

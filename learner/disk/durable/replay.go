@@ -236,7 +236,8 @@ func (r *restorer) replayMissingChanges(ctx context.Context) (replayed int, err 
 			return r.replayHashRingRecord(&c)
 		}
 		m, ok := r.lookUpJournaledMethod(c.Method)
-		if err != nil || IsMix(c.Method) || ok && m.Routing == service.Broadcast || has.Has(incarnations[0].id, number-incarnations[0].first+1) {
+		reachedAllServers := IsMix(c.Method) || ok && m.Routing == service.Broadcast
+		if err != nil || reachedAllServers || has.Has(incarnations[0].id, number-incarnations[0].first+1) {
 			return err
 		}
 		replayed++

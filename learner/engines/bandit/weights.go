@@ -18,7 +18,7 @@ const (
 	armPrecision    = 1 / 0.03 // the prior precision of an arm's weight around the shared weight
 )
 
-// sharing returns how much the shared weights count after that many pulls. In a young model, they would
+// sharing returns how much the shared weights count after a number of pulls. In a young model, they would
 // credit all arms with the first successes of one arm, and so delay the decision between them.
 func sharing(pulls uint64) float64 {
 	const mature = 10_000

@@ -149,7 +149,8 @@ func (l *linearModel) rival(y linear.Label, s *linear.Scores) (r linear.Label, w
 		return s.Of(l)
 	}
 	margin = of(y) - of(r)
-	wins = y != linear.NoLabel && (r == linear.NoLabel || margin > 0 || margin == 0 && first)
+	beatsRival := margin > 0 || margin == 0 && first
+	wins = y != linear.NoLabel && (r == linear.NoLabel || beatsRival)
 	return r, wins, margin
 }
 

@@ -25,7 +25,7 @@ type mirror struct {
 
 func (x *mirror) reset() { x.graph, x.cursors = newNetwork(true), map[string]cursor{} }
 
-// enoughCopies reports whether an update is on so many of the running servers, or machines, that
+// enoughCopies reports whether an update is on enough of the running servers, or machines, so that
 // every read accepted by enoughAnswers or enoughMachines finds it.
 func enoughCopies(copies, running int) bool {
 	return copies >= replicas || copies == 1 && running <= replicas

@@ -76,7 +76,7 @@ func (t *taste) cast(item uint32, weight, x float64) {
 	v.weight += weight
 }
 
-// enough reports whether the votes of that many neighbors suffice.
+// enough reports whether the votes of the given number of neighbors suffice.
 func (t *taste) enough(neighbors int) bool {
 	return neighbors >= minNeighbors && t.evidence >= minEvidence
 }

@@ -47,7 +47,8 @@ const MaxInputs = 512
 func (v *Vector) addInputs(cells []columns.Cell, s *scratch) {
 	for i := 0; i < len(cells) && len(v.Inputs) <= MaxInputs; i++ {
 		x := &cells[i]
-		if x.Kind != cell.Category && (x.Kind != cell.Number && x.Kind != cell.Time || !x.Recorded) {
+		measured := (x.Kind == cell.Number || x.Kind == cell.Time) && x.Recorded
+		if x.Kind != cell.Category && !measured {
 			continue
 		}
 		start := len(v.inputKeys)

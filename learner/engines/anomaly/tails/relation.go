@@ -110,7 +110,7 @@ func (r *numeric) appendValues(values []float64, keys []id) []float64 {
 	return values
 }
 
-// isOutdated reports whether a relation with that many rows needs a new fit. Fits of many columns are slow, and therefore rarer.
+// isOutdated reports whether a relation needs a new fit, given its number of rows. Fits of many columns are slow, and so rarer.
 func (f fit) isOutdated(rows float64) bool {
 	const shortest, usual, perColumn = 25, 250, 15
 	interval := min(f.at/4, float64(max(usual, perColumn*len(f.keys))))

@@ -60,7 +60,7 @@ type Answer struct {
 	pass               pass
 }
 
-// Handles reports whether the network learns a datum with these inputs, in a model with that many labels.
+// Handles reports whether the network learns a datum with these inputs, given the model's number of labels.
 func Handles(inputs []fv.Input, labels int) bool { return suits(inputs) && labels <= MaxLabels }
 
 // Trusted reports whether the network has any share in answers.

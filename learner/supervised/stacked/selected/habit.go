@@ -33,7 +33,7 @@ func newForecasts(usual, recent float64, repeated bool) forecasts {
 // presumedRows limits the rows that are presumed to be independent, so that those of the stream soon outweigh them.
 const presumedRows = 512
 
-// presume counts that many rows of an unknown order as independent.
+// presume counts a number of rows whose order is unknown as independent.
 func (h *habit) presume(rows float64) {
 	if h.rows < presumedRows {
 		rows = min(rows, presumedRows-h.rows)

@@ -20,7 +20,7 @@ const (
 	longTailLimit  = 3
 )
 
-// MinRows returns how many rows a fit of that many columns needs.
+// MinRows returns how many rows a fit needs for the given number of columns.
 func MinRows(columns int) int { return max(3*columns, 50) }
 
 // Fit returns the model of the rows, and the indexes of the columns that it has. It leaves out columns that are mostly
