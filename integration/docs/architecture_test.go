@@ -49,7 +49,7 @@ func inLearnerOrder(from, to string) bool {
 	})
 }
 
-// An engine's folder has all packages that only this engine uses. No engine uses another one, or the network.
+// An engine's folder has all packages that only this engine uses. No engine uses another one.
 func TestEachEngineHasOneFolder(t *testing.T) {
 	all := productPackages(t)
 	engines := slices.DeleteFunc(slices.Clone(all["learner/engines"].imports), func(name string) bool { return name == "learner/engine" })
@@ -68,12 +68,27 @@ func TestEachEngineHasOneFolder(t *testing.T) {
 			if within(name, engine) {
 				continue
 			}
-			if within(name, "learner/engines", "coord") || name == "rpc" {
+			if within(name, "learner/engines") {
 				t.Errorf("%s must not depend on %s", engine, name)
 			}
 			usedElsewhere := slices.ContainsFunc(users[name], func(user string) bool { return !within(user, engine) })
 			if within(name, "learner") && !usedElsewhere {
 				t.Errorf("only %s uses %s, which belongs in its folder", engine, name)
+			}
+		}
+	}
+}
+
+// The engines, and all folders after them in their line, know neither the coordination service nor the network.
+func TestLearningNeedsNoNetwork(t *testing.T) {
+	offline := learnerLines[1][slices.Index(learnerLines[1], "engines"):]
+	for name, p := range productPackages(t) {
+		if element(name, 0) != "learner" || !slices.Contains(offline, element(name, 1)) {
+			continue
+		}
+		for _, other := range p.deps {
+			if within(other, "coord") || other == "rpc" {
+				t.Errorf("%s must not depend on %s", name, other)
 			}
 		}
 	}
