@@ -69,7 +69,7 @@ const idStep = 1 << 20
 const maxAdvances = 4096
 
 // AdvanceIDs makes a cluster generate only ids that are larger than those in a backup. advance is
-// member.Survey.AdvanceIDs. One call is not enough if the backup's cluster was ahead of the clock.
+// ensemble.Survey.AdvanceIDs. One call is not enough if the backup's cluster was ahead of the clock.
 func (s *Servers) AdvanceIDs(ctx context.Context, a *Archive, c Cluster, advance func(context.Context) error) error {
 	if !c.hasIDs() {
 		return nil

@@ -44,7 +44,7 @@ var (
 )
 
 // collect runs anti-entropy for this server's keys if that is due, and records its completion in the manifest if all members took
-// part. A rejoining server (returning) runs it even if only some members answer.
+// part. A rejoining server runs it even if only some members answer.
 func (d *driver) collect(ctx context.Context, registered manifest.Servers, rejoining bool) error {
 	p := d.Member.Placement()
 	version := p.Ring.Version

@@ -192,8 +192,8 @@ func (r replacer) LoadBackup(marker uint64, content []byte, alone func() error) 
 	return err
 }
 
-// announce returns when every server has entered the current epoch or lost its session. With serving, it also waits until they
-// serve the new model.
+// announce returns when every server has entered the current epoch or lost its session. With serving, it also gives each
+// server up to lifecycle.Patience to begin serving the new model.
 func (r replacer) announce(ctx context.Context, serving bool) error {
 	ctx, cancel := context.WithTimeout(ctx, r.Limit+2*r.coordinator.Session().Timeout)
 	call, hangUp := r.Dial()

@@ -266,7 +266,7 @@ type labelsSeen struct {
 	first   []byte
 	count   int
 	varied  bool
-	expired int // predictions that expired before the first label
+	expired int // predictions that expired or were displaced before the first label
 }
 
 // oneSided is the number of identical labels that is unlikely to be chance.

@@ -1,8 +1,8 @@
 package classifier
 
 // The confidence-weighted methods have a variance for each weight and change a
-// weight less the smaller its variance is. Package confidence has the formulas
-// and names the papers.
+// weight less the smaller its variance is. The file confidence.go in
+// learner/supervised/linear has the formulas and names the papers.
 var (
 	cw = rule{
 		regularized: true, variances: true,

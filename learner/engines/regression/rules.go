@@ -121,8 +121,8 @@ func passiveAggressive(s *settings, x example, limit func(tau float64) float64) 
 const tiny = 1e-24
 
 // The confidence-weighted methods have a variance for each weight and change a
-// weight less the smaller its variance is. Package confidence has the formulas
-// and names the papers.
+// weight less the smaller its variance is. The file confidence.go in
+// learner/supervised/linear has the formulas and names the papers.
 var (
 	cw = confident(func(s *settings, x *example, _ float64) linear.Update {
 		u, _ := s.confident.CW(-math.Abs(x.off), x.variance())

@@ -12,7 +12,7 @@ import (
 // A step that would change a weight to infinity or by an extreme amount is
 // skipped and counted.
 
-// moderate is the largest factor that cannot make the step for an ordinary datum extreme.
+// moderate is the largest factor for which a step is not checked. It cannot make the step for an ordinary datum extreme.
 const moderate = 1e6
 
 // Move adds tau times v to the weights of y and subtracts it from those of r.

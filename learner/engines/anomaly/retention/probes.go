@@ -10,7 +10,7 @@ const (
 	ballot   = 64
 	majority = 42
 
-	// graceTurns is the number of turns that a grace period lasts. Ids need half as many to be established.
+	// graceTurns is for how many turns a successful ballot applies. Ids need half as many to be established.
 	graceTurns = 2 * establishing
 )
 

@@ -16,8 +16,8 @@ const (
 	gap = 5
 	// After an interval of at least skipped periods, a point is not compared with the previous point.
 	skipped = 2.5
-	// Gaps are usual, as nights are, if usualGaps intervals were at least half as long, or a
-	// hundredth of all intervals were.
+	// A gap is usual, as nights are, if usualGaps intervals were at least half as long, or if
+	// about a hundredth of all intervals were gaps.
 	usualGaps = 3
 )
 

@@ -26,7 +26,7 @@ type lloyd struct {
 	ends     []int   // by center: the end of its range in members
 	changed  []bool  // whether a center's members have changed
 
-	// Memory of meanSparse: a sum for every feature, and which are in use.
+	// Memory of sumSparse: a sum for every feature, and which are in use.
 	sums    []float64
 	inUse   []bool
 	touched []uint32

@@ -34,7 +34,7 @@ type model struct {
 	own     progress // this server's progress since the last MIX
 }
 
-// local is the state that is neither saved nor mixed.
+// local is the state that is not mixed. Checkpoints store part of it; see State.
 type local struct {
 	ring    ring
 	target  fv.Scale // a regression's latest scale of targets

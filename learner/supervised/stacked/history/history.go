@@ -113,7 +113,7 @@ func (t *Table) Bytes() float64 { return t.common.bytes() + t.own.bytes() }
 func (t *Table) Evicted() float64 { return t.evicted }
 
 // Admits reports whether Add may be called for an id. A shared table evicts only in a MIX, so until
-// then it refuses new ids once it takes more than room bytes.
+// then it refuses new ids once its changes since the last MIX take more than room/4 bytes.
 func (t *Table) Admits(id ID, room float64) bool {
 	full := t.Shared && room > 0 && t.own.bytes() > room/4
 	return !full || t.own.find(id.key(Examples)) != nil

@@ -89,7 +89,7 @@ func (f *Fit) addMoments(mean float64) {
 	f.covariances = append(f.covariances, make([]float64, len(f.means))...)
 }
 
-// Stride returns n such that the fit needs only every nth row, with n times the weight. The time for a row
+// Stride returns n such that the fit needs only one in n rows, with n times the weight. The time for a row
 // grows with the square of the columns, so a fit with many takes a sample once it has enough rows.
 func (f *Fit) Stride() uint64 { return 1 + uint64(min(f.weight/512, float64(len(f.columns))/3)) }
 
