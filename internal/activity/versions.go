@@ -12,7 +12,7 @@ type Version struct {
 	Examples uint64             `json:"examples"`
 	Size     int64              `json:"size"`
 	Quality  map[string]float64 `json:"quality,omitempty"`
-	// Cause is the command before which the version was kept, or Scheduled.
+	// Cause is the command before which the version was kept, or versions.Scheduled.
 	Cause string `json:"cause,omitempty"`
 	// After is the command that created the model, if the version was kept only because the model had no version yet.
 	// It is AfterFile for an imported version.
@@ -34,7 +34,7 @@ func (v Version) When() string { return v.Time.Add(time.Second - 1).Local().Form
 // Replacement records that the served model was replaced by another, as by a load, a clear or a rollback.
 type Replacement struct {
 	Time time.Time `json:"time"`
-	// Cause is the command that has replaced the model, such as Rollback. It is empty for the first model of a history.
+	// Cause is the command that has replaced the model, such as "rollback". It is empty for the first model of a history.
 	Cause string `json:"cause,omitempty"`
 	// From is the number of the version to which a rollback has returned. It is 0 for other causes, and for a file that
 	// could not become a version because the disk had no room.

@@ -157,7 +157,7 @@ func (p *process) configureLog() error {
 	switch p.log, err = logging.Open(p.LogConfig, p.files, p.logVariable); {
 	case err == logging.ErrEmpty:
 		return p.unlogged(&config.FileError{Path: p.LogConfig, Err: config.RuntimeError(err.Error())})
-	case errors.Is(err, logging.ErrEmpty): // the file is empty or cannot be read
+	case errors.Is(err, logging.ErrEmpty): // the file cannot be read
 		return p.unlogged(&config.FileError{Path: p.LogConfig, Err: config.RuntimeError(logging.ErrEmpty.Error()), Cause: err})
 	case err != nil:
 		return p.fail(logging.ErrNoAppender.Error()+"\n"+err.Error(), 1)

@@ -35,7 +35,7 @@ type Archiver struct {
 
 	mu        sync.Mutex
 	interrupt context.CancelFunc   // cancels the latest scheduled archiving
-	commands  int                  // the number of commands that hold or wait for turn
+	commands  int                  // the number of commands that hold or wait for lock
 	next      time.Time            // when the next check for changes is due
 	origin    activity.Replacement // the argument of the last call of Due
 	failure   error                // the error of the last attempt to keep a scheduled version

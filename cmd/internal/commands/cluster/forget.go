@@ -141,7 +141,7 @@ func errRunning(server string) error {
 	return fmt.Errorf("the server %s is registered: stop it with SIGTERM instead, or, if it has crashed, wait until its session has expired", server)
 }
 
-// acceptLoss forgets all members that are away, clears the floor, and returns a report for the user.
+// acceptLoss forgets all members that are away, resets the low-water mark, and returns a report for the user.
 func acceptLoss(ctx context.Context, s manifest.Store, now time.Time) (report string, err error) {
 	var lost roster
 	var attempt uint64 // the value of LossAccepted in the last attempt, whose write may have succeeded

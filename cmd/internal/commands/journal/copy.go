@@ -19,7 +19,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/disk/saves"
 )
 
-// attempts is how often a copy is tried if the server deletes its checkpoint meanwhile.
+// attempts is how often a copy is tried if its files vanish. The count restarts whenever there is a newer checkpoint.
 const attempts = 3
 
 // copyState writes everything before a point to a new state directory, or the model that results from it to a

@@ -5,7 +5,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/training/examples"
 )
 
-// checkHistory returns an error if --history is given, but the model cannot keep a history.
+// checkHistory returns an error if --history names a column for which the model would not keep a history.
 func (r *run) checkHistory() error {
 	return r.known.CheckHistory(r.History, r.Undeclared || r.addr != "")
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/activity"
 )
 
-// viewLimit is the timeout of an observation for the web page and "jubatus top".
+// viewLimit is the timeout of an observation for the web page, "jubatus top" and the metrics.
 const viewLimit = 3 * time.Second
 
 // Observer observes all clusters for the viewers of one process. The zero value is ready to use.

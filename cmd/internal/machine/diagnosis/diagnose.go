@@ -125,7 +125,7 @@ func repairDisk(status map[string]string) string {
 	return "free space or repair the disk of " + shell.Quote(status["state"]) + " on its machine; the server then continues by itself"
 }
 
-// resolveStuck returns the solution for a server that lacks updates that the manifest's floor requires.
+// resolveStuck returns the solution for a server that lacks updates that the manifest's low-water mark requires.
 func (o Observation) resolveStuck() string {
 	if len(o.actives) > 0 {
 		return "wait until it has copied the model of an active server, or see in its log why it cannot"

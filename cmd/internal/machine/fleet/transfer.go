@@ -69,7 +69,7 @@ func (t *Transfer) withArchive(ctx context.Context, s manifest.Store, hold, path
 	return do(servers, c)
 }
 
-// Stage implements wanted.Stager.
+// Stage implements wanted.Transfer.
 func (t *Transfer) Stage(ctx context.Context, s manifest.Store, hold, path string) error {
 	return t.withArchive(ctx, s, hold, path, func(servers *backup.Servers, c backup.Cluster) (err error) {
 		t.staged[s.Name], err = servers.Stage(ctx, t.archive, c)

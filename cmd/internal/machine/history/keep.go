@@ -74,7 +74,7 @@ func (a *Agent) keep(ctx context.Context, c coord.Coordinator, r versions.Reques
 	return e.Version, err
 }
 
-// Import implements wanted.Importer. A machine without a server of the model hands the version over afterwards.
+// Import implements wanted.History. A machine without a server of the model hands the version over afterwards.
 func (a *Agent) Import(ctx context.Context, c coord.Coordinator, id string, s wanted.Source) (activity.Version, error) {
 	path := a.Sources.Path(s.File)
 	system, err := modelfile.Describe(path)

@@ -28,7 +28,7 @@ type Example struct {
 	Row        dataset.Row
 	Labeled    bool
 	Weightless bool  // whether its weight is 0
-	Err        error // why its weight is invalid, or nil
+	Err        error // why the row cannot be used, such as an invalid weight or label; or nil
 }
 
 // emptyDatum has no values.

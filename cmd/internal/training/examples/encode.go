@@ -130,7 +130,7 @@ func (c *Converter) Encode(x *Example) {
 		case !ok, t.rare && e.isNumber && e.number == 0:
 		case !e.isNumber:
 			t.row, texts.b = c.count, mpack.AppendRaw(texts.begin(t), e.text)
-		case e.number != 0 || t.keepsZeros || v.Kind != dataset.Number || !c.Format().Sparse(): // a 0 in a rare column is not sent
+		case e.number != 0 || t.keepsZeros || v.Kind != dataset.Number || !c.Format().Sparse(): // a sparse 0 counts as absent
 			t.row, numbers.b = c.count, mpack.AppendFloat64(numbers.begin(t), e.number)
 		}
 	}
