@@ -53,6 +53,13 @@ func (g *grouping) update(_ context.Context, req *rpc.Request, reply *rpc.Reply)
 	}
 }
 
+// updates returns the params of all updates so far. The race detector does not see that the answers came after them.
+func (g *grouping) updates() []string {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return slices.Clone(g.received)
+}
+
 // dial starts the server with a type, and returns its model and a context that ends if a client waits in vain.
 func (g *grouping) dial(t *testing.T, typ string) (*Model, context.Context) {
 	s := rpc.NewServer(rpc.Options{})
@@ -114,7 +121,7 @@ func TestSingleRowsShareTheirSyncs(t *testing.T) {
 		if err := send(ctx, m); err != nil || m.sent.learned.Load() != 300 {
 			t.Fatalf("%s: %d rows are learned: %v", typ, m.sent.learned.Load(), err)
 		}
-		for i, params := range server.received {
+		for i, params := range server.updates() {
 			if !strings.Contains(params, rowName(i)) {
 				t.Fatalf("%s: call %d is %q", typ, i, params)
 			}
@@ -141,8 +148,8 @@ func TestPipelineAfterAFailure(t *testing.T) {
 			message = err.Error()
 		}
 		isRow := func(params string, i int) bool { return strings.Contains(params, rowName(i)) }
-		if message != test.wantError || !slices.EqualFunc(server.received, test.want, isRow) {
-			t.Errorf("%s: the error is %q after the calls %q, want %q after the rows %v", name, message, server.received, test.wantError, test.want)
+		if message != test.wantError || !slices.EqualFunc(server.updates(), test.want, isRow) {
+			t.Errorf("%s: the error is %q after the calls %q, want %q after the rows %v", name, message, server.updates(), test.wantError, test.want)
 		}
 	}
 }
