@@ -27,6 +27,8 @@ const (
 	// drainTimeout is how long a connection continues to read when the server
 	// stops.
 	drainTimeout = 500 * time.Millisecond
+	// firstRequestTimeout is how long after its arrival a connection without a request can delay a shutdown.
+	firstRequestTimeout = time.Second
 	// drainQuietPeriod is how long a connection of a stopping server waits for requests that are on their way.
 	drainQuietPeriod = 50 * time.Millisecond
 	// lingerTime and lingerBytes bound what is read and discarded before a rejected connection is closed.
@@ -84,6 +86,8 @@ type conn struct {
 	// cachedNow caches the server's clock. The connection's goroutine updates it after each read and each call.
 	cachedNow time.Duration
 	timer     readTimer
+	// firstRequestDue is until when a shutdown waits for an HTTP request, by the server's clock. The first request sets it to 0.
+	firstRequestDue atomic.Int64
 	// drainUntil is when the connection stops reading during the server's shutdown, by the server's clock. It is 0
 	// until the connection notices the shutdown.
 	drainUntil time.Duration
@@ -196,6 +200,7 @@ func (c *conn) answerRequests() error {
 			return errHTTP
 		}
 	}
+	c.firstRequestDue.Store(0)
 	if c.limitErr != nil {
 		return c.refuseExcessConnection()
 	}

@@ -39,7 +39,7 @@ func FuzzServerFrames(f *testing.F) {
 			}
 			// Ends the input, but keeps the other direction open: replies
 			// to what has arrived are still awaited.
-			s.stopAcceptingAndReading()
+			s.stopReading()
 		}()
 		got, err := io.ReadAll(client)
 		if err != nil {

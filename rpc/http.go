@@ -19,6 +19,11 @@ import (
 // The HTTP handlers call the server's RPC methods with Execute or through Dial. Shutdown lets HTTP requests in progress
 // finish.
 func (s *Server) HandleHTTP(h *http.Server) {
+	handler := h.Handler
+	h.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		httpConnOf(r.Context()).conn.firstRequestDue.Store(0)
+		handler.ServeHTTP(w, r)
+	})
 	h.BaseContext = func(net.Listener) context.Context { return s.ctx }
 	h.ConnState = func(nc net.Conn, state http.ConnState) { nc.(*httpConn).recordHTTPState(state) }
 	h.ConnContext = func(ctx context.Context, nc net.Conn) context.Context {

@@ -3,14 +3,19 @@ package rpc
 import (
 	"bytes"
 	"context"
+	"crypto/tls"
 	"errors"
 	"io"
 	"net"
 	"net/http"
 	"strings"
+	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"github.com/jubatus/jubatus-go/integration/testkit/certtest"
+	"github.com/jubatus/jubatus-go/rpc/access"
 	"github.com/jubatus/jubatus-go/rpc/access/cert"
 )
 
@@ -126,6 +131,59 @@ func TestHTTPShutdown(t *testing.T) {
 	}
 	if _, err := s.Dial(from("x"), cert.Caller{}); !errors.Is(err, ErrServerClosed) {
 		t.Errorf("a stopped server can be called: %v", err)
+	}
+}
+
+// A load balancer sends a request on each connection that it has opened, and cannot retry it elsewhere. So a stopping server
+// answers the first request of a new connection. One that stays silent delays it only briefly.
+func TestShutdownAwaitsFirstHTTPRequests(t *testing.T) {
+	const pause = 100 * time.Millisecond
+	const post = "POST /get_labels HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n"
+	for name, test := range map[string]struct {
+		early, late string // what the client sends before the shutdown, and during it
+		encrypted   bool
+		took        time.Duration
+	}{
+		"a whole request":          {late: post, took: pause},
+		"half of a header":         {early: post[:20], late: post[20:], took: pause},
+		"a TLS handshake":          {late: post, encrypted: true, took: pause},
+		"no request":               {took: firstRequestTimeout},
+		"the start of an RPC call": {early: "\x94"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				certs := certtest.New(t).Node(t, "server")
+				s := NewServer(Options{Access: &access.Policy{Settings: access.Settings{Certs: certs}}})
+				s.HandleHTTP(&http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+					w.WriteHeader(http.StatusNoContent)
+				})})
+				client, far := net.Pipe()
+				defer client.Close()
+				s.startConn(far, nil)
+				if test.encrypted {
+					client = tls.Client(client, certs.Client())
+				}
+				if test.early != "" {
+					io.WriteString(client, test.early)
+				}
+				synctest.Wait()
+
+				began := time.Now()
+				var stopping sync.WaitGroup
+				stopping.Go(func() { s.Shutdown(context.Background()) })
+				if test.late != "" {
+					time.Sleep(pause)
+					go io.WriteString(client, test.late)
+					if answer, err := io.ReadAll(client); !bytes.HasPrefix(answer, []byte("HTTP/1.1 204")) {
+						t.Errorf("the answer is %q, %v", answer, err)
+					}
+				}
+				stopping.Wait()
+				if took := time.Since(began); took < test.took || took > test.took+20*time.Millisecond {
+					t.Errorf("the shutdown took %v, want %v", took, test.took)
+				}
+			})
+		})
 	}
 }
 

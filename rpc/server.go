@@ -140,6 +140,7 @@ type Server struct {
 	clockStart time.Time
 
 	methods            atomic.Pointer[map[string]*registeredMethod]
+	listenersClosed    atomic.Bool
 	draining           atomic.Bool
 	activeExecuteCalls atomic.Int32 // calls of Execute in progress
 	stats              serverCounters
@@ -261,7 +262,7 @@ func (s *Server) Memory() *budget.Budget { return s.opt.Memory }
 // as when descriptors run out, it logs the error and tries again.
 func (s *Server) Serve(l net.Listener) error {
 	s.mu.Lock()
-	if s.draining.Load() {
+	if s.listenersClosed.Load() {
 		s.mu.Unlock()
 		l.Close()
 		return ErrServerClosed
@@ -288,7 +289,7 @@ func (s *Server) Serve(l net.Listener) error {
 			s.startConn(nc, nil)
 			continue
 		}
-		if s.draining.Load() {
+		if s.listenersClosed.Load() {
 			return ErrServerClosed
 		}
 		if errors.Is(err, net.ErrClosed) {
@@ -326,6 +327,9 @@ func (s *Server) startConn(nc net.Conn, as *cert.Caller) bool {
 	}
 	s.lastConnSerial++
 	c := newConn(s, nc, s.lastConnSerial, as, excess)
+	if !local && s.http != nil {
+		c.firstRequestDue.Store(int64(s.now() + firstRequestTimeout))
+	}
 	s.conns[c] = struct{}{}
 	wait.Wake(s.connAdded)
 	s.wg.Add(1)
@@ -358,7 +362,11 @@ func (s *Server) startConn(nc net.Conn, as *cert.Caller) bool {
 // connections by force and returns ctx's error without waiting for handlers
 // that ignore their context.
 func (s *Server) Shutdown(ctx context.Context) error {
-	s.stopAcceptingAndReading()
+	s.closeListeners()
+	for s.expectsFirstRequest() && ctx.Err() == nil {
+		time.Sleep(5 * time.Millisecond)
+	}
+	s.stopReading()
 	done := make(chan struct{})
 	go func() {
 		if s.http != nil {
@@ -380,20 +388,18 @@ func (s *Server) Shutdown(ctx context.Context) error {
 // Close closes everything by force and waits for the handlers to return. Their
 // results are dropped.
 func (s *Server) Close() {
-	s.stopAcceptingAndReading()
+	s.closeListeners()
+	s.stopReading()
 	s.closeConnsByForce()
 	s.wg.Wait()
 }
 
-// stopAcceptingAndReading stops accepting connections, and ends those that are waiting for requests.
-func (s *Server) stopAcceptingAndReading() {
+// stopReading ends the connections that are waiting for requests.
+func (s *Server) stopReading() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !s.draining.Swap(true) {
 		close(s.stop)
-	}
-	for l := range s.listeners {
-		l.Close()
 	}
 	for c := range s.conns {
 		if c.http != nil {
@@ -402,6 +408,28 @@ func (s *Server) stopAcceptingAndReading() {
 			c.interruptRead()
 		}
 	}
+}
+
+func (s *Server) closeListeners() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.listenersClosed.Store(true)
+	for l := range s.listeners {
+		l.Close()
+	}
+}
+
+// expectsFirstRequest reports whether a new connection may be about to deliver an HTTP request. A stopping http.Server
+// would drop that without an answer, and a load balancer cannot retry a request that it has sent.
+func (s *Server) expectsFirstRequest() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for c := range s.conns {
+		if s.now() < time.Duration(c.firstRequestDue.Load()) {
+			return true
+		}
+	}
+	return false
 }
 
 func (s *Server) closeConnsByForce() {
