@@ -1,8 +1,10 @@
 package client_test
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"sync"
 	"testing"
@@ -74,9 +76,34 @@ func TestErrors(t *testing.T) {
 	}
 }
 
+// watchedConn calls closed when the client closes it.
+type watchedConn struct {
+	net.Conn
+	closed func()
+}
+
+func (c watchedConn) Close() error {
+	defer c.closed()
+	return c.Conn.Close()
+}
+
 func TestRestart(t *testing.T) {
 	s := startStat(t, "")
-	c := client.Dial(s.Addr)
+	var mu sync.Mutex
+	var conns []<-chan struct{} // each is closed with its connection
+	c := client.Dial(s.Addr, func(o *rpc.ClientOptions) {
+		o.Dial = func(ctx context.Context, addr string) (net.Conn, error) {
+			conn, err := new(net.Dialer).DialContext(ctx, "tcp", addr)
+			if err != nil {
+				return nil, err
+			}
+			open, closed := context.WithCancel(t.Context())
+			mu.Lock()
+			defer mu.Unlock()
+			conns = append(conns, open.Done())
+			return watchedConn{conn, closed}, nil
+		}
+	})
 	defer c.Close()
 	for i := range 3 {
 		if err := c.Stat("").Push(t.Context(), "a", 1); err != nil {
@@ -85,9 +112,17 @@ func TestRestart(t *testing.T) {
 		if err := s.Stop(); err != nil {
 			t.Fatal(err)
 		}
+		mu.Lock()
+		stale := conns
+		mu.Unlock()
 		s = startStat(t, s.Addr)
 		if _, err := c.Stat("").Sum(t.Context(), "a"); err == nil || err.Error() != "stat.sum: sum: key a not found" {
 			t.Errorf("a new server has values: %v", err)
+		}
+		// Unlike a query, an update is not retried once it is sent. So the client must first have read the end of
+		// its connections to the old server, which can take longer than this restart.
+		for _, closed := range stale {
+			<-closed
 		}
 	}
 	if err := s.Stop(); err != nil {
