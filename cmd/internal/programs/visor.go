@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/cli/coordination"
@@ -170,11 +169,8 @@ func (r *agent) where() []string {
 // after the agent.
 func (r *agent) openWithRetry(ctx context.Context) (coord.Coordinator, error) {
 	if r.up != nil {
-		connecting, cancel := context.WithCancel(ctx)
-		var renewing sync.WaitGroup
-		renewing.Go(func() { keepValid(connecting, r.certs, r.addr, r.up.Lifetime, r.logger) })
-		defer renewing.Wait()
-		defer cancel()
+		stopRenewing := wait.Go(ctx, func(ctx context.Context) { keepValid(ctx, r.certs, r.addr, r.up.Lifetime, r.logger) })
+		defer stopRenewing()
 	}
 
 	deadline := time.Now().Add(connectLimit)

@@ -113,11 +113,8 @@ func (t *trainer) failover(ctx context.Context, f *fleet) error {
 
 // killLeader destroys the node of etcd's leader while a client keeps sending updates. It returns that node.
 func (t *trainer) killLeader(ctx context.Context, f *fleet, c *counter) (*node, error) {
-	var sending sync.WaitGroup
-	defer sending.Wait()
-	stop, cancel := context.WithCancel(ctx)
-	defer cancel()
-	sending.Go(func() { c.run(ctx, stop, t.proxy) })
+	stopSending := wait.Go(ctx, func(stop context.Context) { c.run(ctx, stop, t.proxy) })
+	defer stopSending()
 	if err := c.awaitMore(ctx, f); err != nil {
 		return nil, err
 	}
