@@ -66,11 +66,10 @@ type View struct {
 	log  *slog.Logger
 	ctx  context.Context
 	stop context.CancelFunc
-	wg   sync.WaitGroup
+	wg   wait.Group
 
-	mu     sync.RWMutex
-	dirs   map[string]*cachedDir // by path
-	closed bool
+	mu   sync.RWMutex
+	dirs map[string]*cachedDir // by path
 
 	missing missingDirCache
 
@@ -130,7 +129,7 @@ func NewView(c Coordinator, logger *slog.Logger) *View {
 	}
 	// Follow the session, so that an outage is noticed even if no directory is read meanwhile. The view then keeps
 	// vanished nodes for a while.
-	v.wg.Go(func() { wait.Each(ctx, c.SessionChanges(ctx), func() { v.updateOutageGracePeriod(c.Session()) }) })
+	v.wg.Go(ctx, func() { wait.Each(ctx, c.SessionChanges(ctx), func() { v.updateOutageGracePeriod(c.Session()) }) })
 	return v
 }
 
@@ -159,9 +158,6 @@ func (v *View) Ring(ctx context.Context, path string) (*Ring, error) {
 
 // Close ends all watches.
 func (v *View) Close() {
-	v.mu.Lock()
-	v.closed = true
-	v.mu.Unlock()
 	v.stop()
 	v.wg.Wait()
 }
@@ -209,29 +205,23 @@ func (v *View) getSnapshot(ctx context.Context, path string, ring bool) (*dirSna
 	}
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	if v.closed {
-		return nil, ErrClosed
-	}
 	if e := v.dirs[path]; e != nil {
 		return e.state.Load(), nil
 	}
 	e = &cachedDir{path: path, isRing: ring}
 	e.state.Store(s)
+	if !v.wg.Go(v.ctx, func() { v.keepCachedDirCurrent(e) }) {
+		return nil, ErrClosed
+	}
 	v.dirs[path] = e
-	v.wg.Go(func() { v.keepCachedDirCurrent(e) })
 	return s, nil
 }
 
 // watchToInvalidateMissingDirs watches dir, the parent of directories that are cached as missing, and clears that cache
 // whenever dir changes.
 func (v *View) watchToInvalidateMissingDirs(dir string) {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	if v.closed {
-		return
-	}
 	changes := v.c.Watch(v.ctx, dir)
-	v.wg.Go(func() { wait.Each(v.ctx, changes, v.missing.forgetAllDirs) })
+	v.wg.Go(v.ctx, func() { wait.Each(v.ctx, changes, v.missing.forgetAllDirs) })
 }
 
 // fetchSnapshot reads the directory at path. If the flag ring is set, the directory is a hash ring, and entries that

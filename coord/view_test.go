@@ -2,6 +2,7 @@ package coord_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"runtime"
 	"sync/atomic"
@@ -327,4 +328,18 @@ func TestViewDropsDeletedClusters(t *testing.T) {
 			t.Errorf("the next cluster with the name has %v, %v", got, err)
 		}
 	})
+}
+
+// A closed view has no watch that could keep a new directory current.
+func TestClosedViewCachesNothing(t *testing.T) {
+	f, c := cluster(t)
+	register(t, c, peers[0])
+	view := coord.NewView(open(t, f), quiet)
+	view.Close()
+
+	for range 2 {
+		if nodes, err := view.Nodes(t.Context(), coord.ActivesPath("classifier", "c")); !errors.Is(err, coord.ErrClosed) {
+			t.Errorf("got %v, %v, want %v", nodes, err, coord.ErrClosed)
+		}
+	}
 }

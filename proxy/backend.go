@@ -151,7 +151,7 @@ type backendSet struct {
 
 	ctx  context.Context
 	stop context.CancelFunc
-	wg   sync.WaitGroup
+	wg   wait.Group
 
 	mu   sync.RWMutex
 	byID map[coord.Identity]*backend
@@ -255,11 +255,8 @@ func (s *backendSet) markUnhealthy(b *backend, c serverCondition) {
 
 // startProbes starts the goroutine that probes b, unless it is running. The caller holds b.mu.
 func (s *backendSet) startProbes(b *backend) {
-	s.mu.RLock()
-	defer s.mu.RUnlock()
-	if !b.probing && s.ctx.Err() == nil {
-		b.probing = true
-		s.wg.Go(func() { s.probeUntilHealthy(b) })
+	if !b.probing {
+		b.probing = s.wg.Go(s.ctx, func() { s.probeUntilHealthy(b) })
 	}
 }
 
@@ -381,10 +378,7 @@ func (s *backendSet) timeUntilNextProbe(b *backend) (wait time.Duration, over bo
 
 // close stops all probes.
 func (s *backendSet) close() {
-	// Cancel under the lock, so that startProbes cannot start a goroutine once Wait has begun.
-	s.mu.Lock()
 	s.stop()
-	s.mu.Unlock()
 	s.wg.Wait()
 }
 

@@ -34,7 +34,7 @@ func (p *Proxy) registerPingMethod() {
 	var q *quorumChecker
 	if p.opt.Coordinator != nil {
 		q = newQuorumChecker(p.opt.Coordinator)
-		p.goroutines.Go(func() { q.run(p.ctx) })
+		p.spawn(func() { q.run(p.ctx) })
 	}
 
 	p.server.HandleProbe(wire.MethodReadiness, func(ctx context.Context) uint64 {
