@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -81,7 +82,7 @@ type Reporter struct {
 	recorder
 	ctx  context.Context
 	stop context.CancelFunc
-	wg   sync.WaitGroup
+	wg   wait.Group
 
 	mu      sync.Mutex
 	watches map[activity.Cluster]*watch
@@ -122,14 +123,12 @@ func New(s *rpc.Server, o Options) *Reporter {
 	return n
 }
 
-// Start starts recording in the background.
-func (n *Reporter) Start() { n.wg.Go(func() { n.run(n.ctx) }) }
+// Start starts recording in the background, unless the reporter is closed.
+func (n *Reporter) Start() { n.wg.Go(n.ctx, func() { n.run(n.ctx) }) }
 
 // Close ends all that New and Start have started. Reports are still returned.
 func (n *Reporter) Close() {
-	n.mu.Lock()
 	n.stop()
-	n.mu.Unlock()
 	n.wg.Wait()
 }
 

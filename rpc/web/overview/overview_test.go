@@ -208,3 +208,16 @@ func TestWithdrawnServerIsUp(t *testing.T) {
 		t.Errorf("the processes are %+v", got)
 	}
 }
+
+// A proxy starts its reporter in Serve, which Close can overtake.
+func TestStartAfterClose(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := New(rpc.NewServer(rpc.Options{}), Options{Addr: func() string { return "here" }})
+		n.Close()
+		n.Start()
+		synctest.Wait()
+		if samples := n.report(t.Context(), 0).Samples; len(samples) > 0 {
+			t.Errorf("a closed reporter has recorded %v", samples)
+		}
+	})
+}

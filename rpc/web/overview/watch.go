@@ -33,10 +33,10 @@ var ErrBusy = errors.New("too many pages are open; try again later")
 type watch struct {
 	node    *Reporter
 	cluster activity.Cluster
-	pool    *rpc.Pool
 	first   chan struct{} // closed when there is a view
 
 	// Used by run only.
+	pool    *rpc.Pool
 	members []activity.Process
 	turn    int
 
@@ -100,14 +100,10 @@ func (n *Reporter) watch(c activity.Cluster) (*watch, error) {
 	}
 	w := &watch{
 		node: n, cluster: c, first: make(chan struct{}), state: newState(c), used: time.Now(),
-		pool: rpc.NewPool(rpc.PoolOptions{
-			Client: rpc.ClientOptions{Timeout: patience, ConnectTimeout: patience, TLS: n.server.Certs().Client},
-			Expire: linger,
-		}),
 		listeners: make(map[*Listener]struct{}),
 	}
 	n.watches[c] = w
-	n.wg.Go(w.run)
+	n.wg.Go(n.ctx, w.run)
 	return w, nil
 }
 
@@ -146,6 +142,10 @@ func (w *watch) remove(l *Listener) {
 
 // run updates the view every second until there are no more listeners.
 func (w *watch) run() {
+	w.pool = rpc.NewPool(rpc.PoolOptions{
+		Client: rpc.ClientOptions{Timeout: patience, ConnectTimeout: patience, TLS: w.node.server.Certs().Client},
+		Expire: linger,
+	})
 	defer w.pool.Close()
 	var asking sync.WaitGroup
 	defer asking.Wait()
