@@ -53,6 +53,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/notify"
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/rpc/access/cert"
 )
 
@@ -93,7 +94,7 @@ type Client struct {
 
 	ctx  context.Context // ends with Close
 	stop context.CancelFunc
-	wg   sync.WaitGroup
+	wg   wait.Group
 
 	session    *session
 	watches    notify.Group                  // by path; all are notified after an outage
@@ -131,10 +132,10 @@ func Open(ctx context.Context, config Config) (*Client, error) {
 		c.stop()
 		return nil, errors.Join(c.failure("open", "etcd", err), eps.close())
 	}
-	c.wg.Go(c.session.run)
-	c.wg.Go(c.followConnection)
-	c.wg.Go(c.followMembers)
-	c.wg.Go(c.keepCompacting)
+	c.wg.Go(c.ctx, c.session.run)
+	c.wg.Go(c.ctx, c.followConnection)
+	c.wg.Go(c.ctx, c.followMembers)
+	c.wg.Go(c.ctx, c.keepCompacting)
 	return c, nil
 }
 

@@ -205,6 +205,8 @@ func (c *Client) leaseError(err error) error {
 func (c *Client) createSequential(ctx context.Context, prefix string, data []byte) (string, error) {
 	select {
 	case c.sequencing <- struct{}{}:
+	case <-c.ctx.Done(): // a call that Close has interrupted may leave the channel full
+		return "", c.failure("create", prefix, coord.ErrClosed)
 	case <-ctx.Done():
 		return "", c.failure("create", prefix, ctx.Err())
 	}
@@ -219,11 +221,11 @@ func (c *Client) createSequential(ctx context.Context, prefix string, data []byt
 		}
 		return c.leaseError(s.create(ctx, etcd))
 	})
-	if err == nil || s.path == "" || c.ctx.Err() != nil {
+	if err == nil || s.path == "" {
 		<-c.sequencing
 		return s.path, err
 	}
-	c.wg.Go(func() { // no other node is created until this is done
+	c.wg.Go(c.ctx, func() { // no other node is created until this is done
 		defer func() { <-c.sequencing }()
 		if err := c.endpoints.do(c.ctx, s.discard); err != nil && c.ctx.Err() == nil {
 			c.logger.Warn("node of an unfinished call may be left until the session ends", "path", s.path, "error", err)

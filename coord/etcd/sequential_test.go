@@ -6,8 +6,12 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/jubatus/jubatus-go/coord"
 )
 
 // unreliable is a KV whose first transaction with a condition returns an error
@@ -162,4 +166,17 @@ func TestCounterIsDeletedWithEmptyDirectory(t *testing.T) {
 			t.Errorf("step %d leaves %d counters, want %d", i, found.Count, step.counters)
 		}
 	}
+}
+
+func TestCloseEndsWaitForSequentialNode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := &Client{sequencing: make(chan struct{}, 1)}
+		c.ctx, c.stop = context.WithCancel(t.Context())
+		c.sequencing <- struct{}{} // as if another node were being created
+		time.AfterFunc(time.Second, c.stop)
+
+		if _, err := c.createSequential(t.Context(), "/lock/wlock_", nil); !errors.Is(err, coord.ErrClosed) {
+			t.Errorf("got %v, want %v", err, coord.ErrClosed)
+		}
+	})
 }

@@ -23,10 +23,10 @@ import (
 // Watch implements coord.Coordinator.
 func (c *Client) Watch(ctx context.Context, path string) <-chan struct{} {
 	ch := c.watches.Subscribe(ctx, path)
-	if c.ctx.Err() != nil || checkPath(path) != nil {
+	if checkPath(path) != nil {
 		return ch
 	}
-	c.wg.Go(func() {
+	c.wg.Go(c.ctx, func() {
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
 		defer context.AfterFunc(c.ctx, cancel)()
@@ -79,7 +79,7 @@ func (c *Client) watch(ctx context.Context, path string, restart <-chan struct{}
 	ctx, cancel := context.WithCancel(clientv3.WithRequireLeader(ctx))
 	defer cancel()
 	defer context.AfterFunc(inUse, cancel)()
-	c.wg.Go(func() {
+	c.wg.Go(c.ctx, func() {
 		select {
 		case <-restart:
 			cancel()
