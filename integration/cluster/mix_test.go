@@ -18,7 +18,6 @@ import (
 // their models equal.
 func TestMixOfManyServers(t *testing.T) {
 	need.System(t)
-	t.Parallel()
 	mixOfManyServers(t)
 }
 

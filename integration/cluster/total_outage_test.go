@@ -16,7 +16,6 @@ import (
 // process waits long for others.
 func TestEverythingStopsAtOnce(t *testing.T) {
 	need.System(t)
-	t.Parallel()
 	everythingStops(t)
 }
 

@@ -84,7 +84,6 @@ func consoleBlock(t testing.TB, x *harness.Installation, n int) (entries []entry
 // of all proxies at once.
 func TestClusterManagement(t *testing.T) {
 	need.System(t)
-	t.Parallel()
 	for name, coordination := range coordinations {
 		t.Run(name, func(t *testing.T) {
 			if !harness.OwnNetwork(t) {
@@ -195,7 +194,6 @@ func verifyMembers(t testing.TB, x *harness.Installation) {
 // nothing that was acknowledged is lost.
 func TestRollingRestart(t *testing.T) {
 	need.System(t)
-	t.Parallel()
 	for name, coordination := range coordinations {
 		t.Run(name, func(t *testing.T) {
 			if !harness.OwnNetwork(t) {
