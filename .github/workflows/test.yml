@@ -28,6 +28,10 @@ jobs:
       - run: go test ./...
 
   ci:
+    strategy:
+      fail-fast: false
+      matrix:
+        stages: [quick race system, long]
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     # .ci/run installs Debian's packages, and its tests create networks and containers.
@@ -44,4 +48,4 @@ jobs:
           create-args: python=3.15 pip nodejs=26 openjdk=25 maven
       - run: echo "$MAMBA_ROOT_PREFIX/envs/tools/bin" >>"$GITHUB_PATH"
       - run: git config --global --add safe.directory "$PWD"
-      - run: .ci/run
+      - run: .ci/run ${{ matrix.stages }}

@@ -30,7 +30,7 @@ import (
 var (
 	only  = flag.String("engine", "", "the type of server for all schedules, such as stat or stat/starter; by default, the seed decides")
 	first = flag.Uint64("first", 0, "the first seed")
-	count = flag.Uint64("schedules", 0, "how many schedules to run; by default one for each engine, 200 in CI, and 20,000 in task torture")
+	count = flag.Uint64("schedules", 0, "how many schedules to run; by default one for each engine, 200 with JUBATUS_TEST_ALL=1, and 20,000 in task torture")
 )
 
 func TestMain(m *testing.M) {
@@ -43,7 +43,7 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-// seeds returns those of a test that runs n times in CI, and a few times in a plain go test.
+// seeds returns those of a test that runs n times with JUBATUS_TEST_ALL=1, and a few times in a plain go test.
 func seeds(few int, n uint64) iter.Seq[uint64] {
 	switch {
 	case *count > 0:

@@ -147,7 +147,7 @@ func CI(t testing.TB) {
 	}
 }
 
-// System is like CI for a test that only runs in the stage system.
+// System is like CI for a test that only runs in the stage system or long, without the race detector.
 func System(t testing.TB) {
 	t.Helper()
 	NoRace(t, "shorter tests run the same code with it")
