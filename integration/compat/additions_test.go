@@ -1,12 +1,10 @@
 package compat
 
-// This file opens the models that formats 7 to 9 have added or changed.
+// This file opens the models that formats 7 to 10 have added or changed.
 
 import (
 	"path/filepath"
 	"testing"
-
-	"github.com/google/go-cmp/cmp"
 )
 
 // statusFile has some fields of the result of get_status.
@@ -30,6 +28,20 @@ func TestNgrams(t *testing.T) { eachFormat(t, "ngrams", expectStatesAndFiles) }
 // After a clear, a replay applies the declarations in the journal instead of those of the server's configuration.
 func TestDeclarationsAfterClear(t *testing.T) { eachFormat(t, "cleared", expectStatesAndFiles) }
 
+// Without its declarations, a model would read durations as words, and omitted zeros as missing values.
+func TestNumerals(t *testing.T) { eachFormat(t, "numerals", expectStatesAndFiles) }
+
+// A key with a $ keeps the kind of its features, and a replayed update_row replaces the words of a key.
+func TestWordsOfRows(t *testing.T) { eachFormat(t, "words", expectStatesAndFiles) }
+
+func TestHistoriesOfIDs(t *testing.T) { eachFormat(t, "histories", expectStatesAndFiles) }
+
+// Thresholds and quantiles follow from the recent answers in the checkpoint and in the journal.
+func TestRecentAnswers(t *testing.T) { eachFormat(t, "calibrated", expectStatesAndFiles) }
+
+// Hidden dates stay hidden, and a replay hides those that the checkpoint only suspects.
+func TestDelaysOfLabels(t *testing.T) { eachFormat(t, "delays", expectStatesAndFiles) }
+
 // expectStatesAndFiles opens the state directory and the model file of each case.
 func expectStatesAndFiles(t *testing.T, dir string) {
 	eachCase(t, dir, func(t *testing.T, engine, dir string) {
@@ -41,8 +53,11 @@ func expectStatesAndFiles(t *testing.T, dir string) {
 			dir:   openState(t, engine, dir),
 			saved: openModel(t, engine, filepath.Join(saved, modelFile)),
 		} {
-			if diff := cmp.Diff(want, modelStatus(t, c)); diff != "" {
-				t.Errorf("status of %s (-release +now):\n%s", folder, diff)
+			status := modelStatus(t, c)
+			for key, value := range want {
+				if status[key] != value {
+					t.Errorf("in the status of %s, %s is %q, want %q", folder, key, status[key], value)
+				}
 			}
 			expectAnswers(t, c, folder)
 		}
@@ -54,7 +69,7 @@ func modelStatus(t testing.TB, c caller) map[string]string {
 	t.Helper()
 	fields := map[string]string{}
 	for _, status := range call[map[string]map[string]string](t, c, "get_status", "") {
-		for _, key := range []string{"num_series", "legacy_model"} {
+		for _, key := range []string{"num_series", "legacy_model", "hidden_dates"} {
 			fields[key] = status[key]
 		}
 	}

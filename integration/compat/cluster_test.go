@@ -46,11 +46,19 @@ func expectNewID(t testing.TB, c caller, dir string) {
 
 func TestCoordinationData(t *testing.T) {
 	need.Long(t)
-	eachFormat(t, "coordination", func(t *testing.T, dir string) {
-		e := current(t).resumeEnsemble(t, dir, portMap{})
-		e.expectConfig(t, "graph", clusterName, dir)
-		expectNewID(t, dial(t, e.server(t, "graph", clusterName, porttest.Reserve(t, 1)).ready(t).addr), dir)
-	})
+	eachFormat(t, "coordination", expectGenerator)
+}
+
+// The generator of ids has begun again, so only the era keeps a new server from issuing an earlier id.
+func TestErasOfIDs(t *testing.T) {
+	need.CI(t)
+	eachFormat(t, "eras", expectGenerator)
+}
+
+func expectGenerator(t *testing.T, dir string) {
+	e := current(t).resumeEnsemble(t, dir, portMap{})
+	e.expectConfig(t, "graph", clusterName, dir)
+	expectNewID(t, dial(t, e.server(t, "graph", clusterName, porttest.Reserve(t, 1)).ready(t).addr), dir)
 }
 
 // resumeCluster starts the two servers of a fixture, and lets them mix. The first finds its

@@ -124,3 +124,21 @@ func TestNotesOnTopics(t *testing.T) {
 		expectNotes(t, openState(t, "classifier", dir))
 	})
 }
+
+// The fixture "epochs" has this leader epoch for checkpointedSource.
+const storedLeaderEpoch = 7
+
+func expectLeaderEpoch(t testing.TB, c caller) {
+	t.Helper()
+	if got, _ := positionsOf(t, c).LeaderEpoch(checkpointedSource); got != storedLeaderEpoch {
+		t.Errorf("the leader epoch is %d, want %d", got, storedLeaderEpoch)
+	}
+}
+
+// Without the epoch, a consumer would not notice that a broker has lost the end of its log.
+func TestLeaderEpochs(t *testing.T) {
+	eachFormat(t, "epochs", func(t *testing.T, dir string) {
+		expectLeaderEpoch(t, openModel(t, "classifier", filepath.Join(dir, modelFile)))
+		expectLeaderEpoch(t, openState(t, "classifier", dir))
+	})
+}

@@ -80,3 +80,54 @@ func (w writer) periods(t *testing.T, dir string) {
 	a.reads = []exchange{newExchange(t, "get_columns", ""), newExchange(t, "estimate", "", queries)}
 	w.writeAddition(t, a, dir)
 }
+
+// numerals writes regressions with the declarations of numbers that format 10 has added. The queries spell durations in
+// other ways than the examples, and omit zeros.
+func (w writer) numerals(t *testing.T, dir string) {
+	const config = `{"edition": 3, "method": "adaptive", "parameter": {"linear": true}, "columns": {
+	"lap": {"kind": "number", "notation": "h:mm:ss"}, "load": {"kind": "number", "sparse": true},
+	"price": {"kind": "ignored", "target": true, "notation": "1.234,5"}}}`
+
+	var examples [][]any
+	for i := range 300 {
+		random := newStep(i)
+		hours, minutes := random.IntN(24), random.IntN(60)
+		load := float64(random.IntN(10)) + 0.5
+		row := map[string]any{"lap": fmt.Sprintf("%d:%02d:00", hours, minutes), "load": load}
+		examples = append(examples, []any{float64(hours) + 10*load + 0.25, datum(row)})
+	}
+	queries := []any{
+		datum(map[string]any{"lap": "2:30:05 PM", "load": 4.5}),
+		datum(map[string]any{"lap": "03:15", "load": 4.5}),
+		datum(map[string]any{"lap": "03:15"}),
+	}
+
+	a := addition{sample: sample{"regression", "laps", config}}
+	a.checkpointed = []exchange{newExchange(t, "train", "", examples)}
+	a.reads = []exchange{newExchange(t, "get_config", ""), newExchange(t, "get_columns", ""), newExchange(t, "estimate", "", queries)}
+	w.writeAddition(t, a, dir)
+}
+
+// words writes recommenders whose keys contain a $, and whose journals replace words of rows.
+func (w writer) words(t *testing.T, dir string) {
+	update := func(id int, row map[string]any) exchange {
+		return newExchange(t, "update_row", "", fmt.Sprint("row", id), datum(row))
+	}
+	query := datum(map[string]any{"Price ($)": 30.5, "Cost ($)": "level1", "color": "red"})
+
+	const rows = 12
+	for _, method := range []string{"cosine", "euclid"} {
+		a := addition{sample: sample{"recommender", method, fmt.Sprintf(`{"edition": 3, "method": %q}`, method)}}
+		for i := range rows {
+			row := map[string]any{"Price ($)": float64(7*i) + 0.5, "Cost ($)": fmt.Sprint("level", i%3), "color": "red"}
+			a.checkpointed = append(a.checkpointed, update(i, row))
+		}
+		a.journaled = []exchange{update(0, map[string]any{"color": "blue"}), update(1, map[string]any{"Cost ($)": "level2"})}
+		a.reads = []exchange{
+			newExchange(t, "decode_row", "", "row0"),
+			newExchange(t, "decode_row", "", "row1"),
+			newExchange(t, "similar_row_from_datum", "", query, rows),
+		}
+		w.writeAddition(t, a, dir)
+	}
+}

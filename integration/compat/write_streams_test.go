@@ -112,3 +112,20 @@ func (w writer) notes(t *testing.T, dir string) {
 	saveTo(t, c, dir)
 	server.stop(t, syscall.SIGKILL)
 }
+
+// epochs writes a state directory and a model file of a classifier whose position has Kafka's leader epoch.
+func (w writer) epochs(t *testing.T, dir string) {
+	server, m := w.withState(t, sample{"classifier", "linear", linearConfig}, dir)
+	m.train(t, region("north"), 5)
+
+	position := storedPositions[checkpointedSource]
+	notes := positions.Map{}
+	notes.SetLeaderEpoch(checkpointedSource, position.Generation, position.Offset, storedLeaderEpoch)
+	request := positions.Request{Ranges: []positions.Range{{Source: checkpointedSource, To: position}}}
+	request.AddNotes(notes)
+	setPositions(t, m, request)
+
+	expectLeaderEpoch(t, m)
+	saveTo(t, m, dir)
+	server.stop(t, syscall.SIGKILL)
+}

@@ -39,6 +39,9 @@ func TestWriteFixtures(t *testing.T) {
 		"ngrams": w.ngrams, "cleared": w.cleared, "saves": w.saves, "references": w.references,
 		"rings": w.rings, "corrections": w.corrections, "fresh": w.fresh, "periods": w.periods,
 		"superseded": w.superseded, "diverged": w.diverged,
+		"numerals": w.numerals, "words": w.words, "histories": w.histories, "calibrated": w.calibrated, "delays": w.delays,
+		"predictions": w.predictions, "epochs": w.epochs,
+		"copies": w.copies, "mirrors": w.mirrors, "owners": w.owners, "doubled": w.doubled, "eras": w.eras,
 		"clients": w.clients, "continued": w.continued, "starters": w.starters, "unrecorded": w.unrecorded, "unlabeled": w.unlabeled,
 	}
 	if *writeFormat == 1 { // later releases refuse such numbers
