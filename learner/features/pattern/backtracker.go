@@ -3,7 +3,7 @@ package pattern
 import (
 	"time"
 
-	"github.com/dlclark/regexp2"
+	"github.com/dlclark/regexp2/v2"
 
 	"github.com/jubatus/jubatus-go/learner/engine"
 )
@@ -23,7 +23,8 @@ func init() {
 type backtracker struct{ short, long *regexp2.Regexp }
 
 func newBacktracker(expr string, limit time.Duration) (*backtracker, error) {
-	short, err := regexp2.Compile(expr, regexp2.None)
+	// The default limit of the stack would refuse long texts, such as 100 kB for (?:a|bc)+. The time limit bounds the stack, too.
+	short, err := regexp2.Compile(expr, regexp2.OptionMaxBacktrackingStackSize(-1))
 	if err != nil {
 		return nil, err
 	}

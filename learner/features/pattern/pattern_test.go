@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dlclark/regexp2"
+	"github.com/dlclark/regexp2/v2"
 )
 
 func TestKey(t *testing.T) {
@@ -153,6 +153,11 @@ func TestRegexp(t *testing.T) {
 		{`(a|b)\1`, "aa ab bb", "aa|bb"},
 		{`a++a`, "aaa", ""},
 		{`(?>a+)a`, "aaa", ""},
+		{`(?>a+){2}`, "aa", ""},
+		{`(?:a++)*a`, "aa", "a|a"},
+		{`(?>a+)(b)\1`, "aabb", "aabb"},
+		{`\P{Ll}?\w(?=!)`, "a!", "a"},
+		{`(?i)σ(?=!)`, "Σ!ς!", "Σ|ς"},
 		{`a{,2}`, "a{,2}", "a{,2}"},
 		{`a{2}`, "aaa", "aa"},
 		{`a{1,2}?`, "aa", "a|a"},
@@ -208,6 +213,18 @@ func TestGroups(t *testing.T) {
 		if loc[i] != want[i] {
 			t.Fatalf("%v, want %v", loc, want)
 		}
+	}
+}
+
+// Each repetition of a group takes room on the stack of the engine that backtracks.
+func TestLongMatch(t *testing.T) {
+	re, err := Compile(`(?:a|bc)+(?=!)`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := strings.Repeat("abc", 40_000)
+	if got := all(t, re, want+"!"); got != want {
+		t.Errorf("the match has %d bytes, want %d", len(got), len(want))
 	}
 }
 

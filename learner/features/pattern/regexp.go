@@ -236,7 +236,7 @@ func (s *Search) backtrack(from int) ([]int, error) {
 			s.loc = append(s.loc, -1, -1)
 			continue
 		}
-		s.loc = append(s.loc, s.offsets[g.Index], s.offsets[g.Index+g.Length])
+		s.loc = append(s.loc, s.offsets[g.RuneIndex], s.offsets[g.RuneIndex+g.RuneLength])
 	}
 	return s.loc, nil
 }

@@ -29,6 +29,10 @@ const (
 	maxNesting = 250
 )
 
+// The engine that backtracks merges a repetition with an atomic one inside it, so that (?>a+){2} would match "aa". A capturing
+// group between them prevents that. It has a name, because named groups get their numbers after all others.
+const atomicStart, atomicEnd = "(?>(?<atomic>", "))"
+
 func translate(expr string) (translation, error) {
 	if !utf8.ValidString(expr) {
 		return translation{}, errSyntax
@@ -181,7 +185,7 @@ func (t *translator) piece(o *options, depth int) error {
 			t.emit("?")
 		case !interval && t.accept("+"):
 			t.out.backtracks = true
-			wrap("(?>", ")")
+			wrap(atomicStart, atomicEnd)
 		}
 	}
 }
@@ -325,13 +329,18 @@ func (t *translator) endOfText() {
 // group reads a group after its "(".
 func (t *translator) group(o *options, depth int) (bool, error) {
 	inner := *o
+	end := ")"
 	switch {
 	case !t.accept("?"):
 		t.out.groups++
 		t.emit("(")
 	case t.accept(":"):
 		t.emit("(?:")
-	case t.accept("="), t.accept("!"), t.accept(">"):
+	case t.accept(">"):
+		t.out.backtracks = true
+		t.emit(atomicStart)
+		end = atomicEnd
+	case t.accept("="), t.accept("!"):
 		t.out.backtracks = true
 		t.emit("(?" + t.in[t.i-1:t.i])
 	case t.accept("<="), t.accept("<!"):
@@ -357,7 +366,7 @@ func (t *translator) group(o *options, depth int) (bool, error) {
 	if !t.accept(")") {
 		return false, errSyntax
 	}
-	t.emit(")")
+	t.emit(end)
 	return true, nil
 }
 
