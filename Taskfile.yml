@@ -1,4 +1,4 @@
-# Without task: go run github.com/go-task/task/v3/cmd/task@v3.40.0 --list
+# Without task: go run github.com/go-task/task/v3/cmd/task@v3.55.0 --list
 version: "3"
 
 tasks:

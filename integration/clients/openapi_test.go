@@ -46,7 +46,7 @@ func TestOpenAPIClient(t *testing.T) {
 		}
 		return string(out)
 	}
-	run("github.com/ogen-go/ogen/cmd/ogen@v1.25.0", "--target", "api", "--package", "api", "openapi.json")
+	run("github.com/ogen-go/ogen/cmd/ogen@v1.27.0", "--target", "api", "--package", "api", "openapi.json")
 	if got := run(".", "http://"+s.Addr); got != "ham\n" {
 		t.Errorf("lunch is %s", got)
 	}

@@ -303,7 +303,7 @@ func TestKafkaAvro(t *testing.T) {
 	c, registry := kafkatest.Start(t), schemaRegistry(t)
 	views, scores := c.Topic(t, 2), c.Topic(t, 2)
 	producer := exec.CommandContext(t.Context(), "python3", "-c", avroProducer, c.Addr, views.Name, registry)
-	producer.Env = append(os.Environ(), "PYTHONPATH="+need.Downloaded(t, "confluent-kafka-2.16.2"))
+	producer.Env = append(os.Environ(), "PYTHONPATH="+need.Downloaded(t, "confluent-kafka-2.17.0"))
 	if out, err := producer.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}

@@ -23,7 +23,7 @@ func validator(t *testing.T) string {
 	dir := t.TempDir()
 	// Optimizing the validator takes far longer than its few runs.
 	install := exec.CommandContext(t.Context(), "go", "install", "-gcflags=github.com/pb33f/...=-N -l -dwarf=false", "-ldflags=-s -w",
-		"github.com/pb33f/libopenapi-validator/cmd/validate@v0.16.5")
+		"github.com/pb33f/libopenapi-validator/cmd/validate@v0.17.1")
 	install.Env = append(os.Environ(), "GOBIN="+dir)
 	if out, err := install.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
