@@ -154,6 +154,16 @@ func TestClosedLoop(t *testing.T) {
 	}
 }
 
+// The measured time can pass before the first call is sent, as on a busy machine. That call still counts.
+func TestTimePassesBeforeTheFirstCall(t *testing.T) {
+	f := serveFake(t)
+	p := measure(t, "--duration", "10ns", f.addr)
+	before := examples + int64(len(p.Methods))
+	if served := f.calls.Load() - before; p.Calls == 0 || p.Calls != served {
+		t.Errorf("%d calls, and the server answered %d", p.Calls, served)
+	}
+}
+
 // While a server stalls, the calls of an open loop continue to be due, and their
 // latencies include the wait.
 func TestOpenLoop(t *testing.T) {

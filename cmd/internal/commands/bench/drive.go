@@ -103,12 +103,7 @@ func (d *driver) run(ctx context.Context) {
 	if d.rate > 0 {
 		d.pace(ctx)
 	} else {
-		for _, l := range d.lanes {
-			for range d.pipeline {
-				now := time.Now()
-				(&slot{lane: l}).begin(nil, now, now)
-			}
-		}
+		d.fill()
 		<-limited.Done()
 	}
 	d.stopped.Store(true)
@@ -132,6 +127,21 @@ func interrupted(ctx context.Context, later time.Duration) <-chan struct{} {
 	c := make(chan struct{})
 	context.AfterFunc(ctx, func() { time.AfterFunc(later, func() { close(c) }) })
 	return c
+}
+
+// fill begins the first call of each slot of a closed loop, until the deadline. The very first one is due when the run
+// begins, so a run without a warm-up measures a call even if this process has been held up beyond the deadline.
+func (d *driver) fill() {
+	due := d.begin
+	for _, l := range d.lanes {
+		for range d.pipeline {
+			if !due.Before(d.until) {
+				return
+			}
+			(&slot{lane: l}).begin(nil, due, time.Now())
+			due = time.Now()
+		}
+	}
 }
 
 // pace begins calls when they are due, no matter whether earlier ones have been
