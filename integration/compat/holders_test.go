@@ -91,11 +91,15 @@ func TestTwoOwnersOfStat(t *testing.T) {
 	})
 }
 
-func (p program) expectCollectedKeys(t testing.TB, dir string) {
+// resumeOwners starts the ensemble and the two stat servers of a fixture, and waits until both are active.
+func (p program) resumeOwners(t testing.TB, dir string) []*process {
 	port := porttest.Reserve(t, 2)
 	e := p.resumeEnsemble(t, dir, portMap{storedServer: port, storedServer + 1: port + 1})
-	servers := e.startSavers(t, "stat", port, 2)
-	for _, s := range servers {
+	return e.startSavers(t, "stat", port, 2)
+}
+
+func (p program) expectCollectedKeys(t testing.TB, dir string) {
+	for _, s := range p.resumeOwners(t, dir) {
 		c := dial(t, s.addr)
 		for key, want := range map[string]float64{"shared": 111, "collected": 5} {
 			if got := call[float64](t, c, "sum", clusterName, key); got != want {
@@ -104,6 +108,20 @@ func (p program) expectCollectedKeys(t testing.TB, dir string) {
 		}
 		if count := call[int](t, c, "count", clusterName, "removed"); count != 0 {
 			t.Errorf("%s has %d values of a removed key", s.addr, count)
+		}
+	}
+}
+
+// Without the tag in its journal, an owner would take the other one's copy of a value for a second value.
+func TestTagsInJournals(t *testing.T) {
+	need.CI(t)
+	eachFormat(t, "tags", func(t *testing.T, dir string) { current(t).expectOneValue(t, dir) })
+}
+
+func (p program) expectOneValue(t testing.TB, dir string) {
+	for _, s := range p.resumeOwners(t, dir) {
+		if count := call[int](t, dial(t, s.addr), "count", clusterName, "shared"); count != 1 {
+			t.Errorf("%s has %d values, want 1", s.addr, count)
 		}
 	}
 }

@@ -106,7 +106,7 @@ func (w writer) mirrors(t *testing.T, dir string) {
 func (w writer) owners(t *testing.T, dir string) {
 	t.Run("crash", func(t *testing.T) {
 		e := w.found(t, t.TempDir())
-		servers := e.startOnTwoMachines(t, sample{"stat", "keys", `{"edition": 2, "window_size": 100}`}, storedServer)
+		servers := e.startOnTwoMachines(t, statOfKeys, storedServer)
 		proxy := e.proxy(t, "stat").ready(t)
 		awaitServerCount(t, proxy, len(servers))
 		e.awaitTwoOwners(t, clusterName)
@@ -144,6 +144,26 @@ func (w writer) owners(t *testing.T, dir string) {
 	w.expectReplay(t, "stat", filepath.Join(dir, replayedDir))
 	w.expectCollectedKeys(t, copyDir(t, dir))
 }
+
+// tags writes the two owners of a key with one value. The first has it only in its journal, and the second in a checkpoint.
+func (w writer) tags(t *testing.T, dir string) {
+	t.Run("crash", func(t *testing.T) {
+		e := w.found(t, t.TempDir())
+		servers := e.startOnTwoMachines(t, statOfKeys, storedServer)
+		proxy := e.proxy(t, "stat").ready(t)
+		awaitServerCount(t, proxy, len(servers))
+		e.awaitTwoOwners(t, clusterName)
+		call[bool](t, dial(t, proxy.addr), "push", clusterName, "shared", 1.5)
+
+		servers[0].stop(t, syscall.SIGKILL)
+		servers[1].stop(t, syscall.SIGTERM)
+		proxy.stop(t, syscall.SIGTERM)
+		e.keepCrashed(t, dir, "stat")
+	})
+	w.expectOneValue(t, copyDir(t, dir))
+}
+
+var statOfKeys = sample{"stat", "keys", `{"edition": 2, "window_size": 100}`}
 
 func sumsOfKeys(t testing.TB, name string) []exchange {
 	return []exchange{newExchange(t, "sum", name, "shared"), newExchange(t, "sum", name, "collected")}

@@ -41,7 +41,7 @@ func TestWriteFixtures(t *testing.T) {
 		"superseded": w.superseded, "diverged": w.diverged,
 		"numerals": w.numerals, "words": w.words, "histories": w.histories, "calibrated": w.calibrated, "delays": w.delays,
 		"predictions": w.predictions, "epochs": w.epochs,
-		"copies": w.copies, "mirrors": w.mirrors, "owners": w.owners, "doubled": w.doubled, "eras": w.eras,
+		"copies": w.copies, "mirrors": w.mirrors, "owners": w.owners, "tags": w.tags, "doubled": w.doubled, "eras": w.eras,
 		"clients": w.clients, "continued": w.continued, "starters": w.starters, "unrecorded": w.unrecorded, "unlabeled": w.unlabeled,
 	}
 	if *writeFormat == 1 { // later releases refuse such numbers
