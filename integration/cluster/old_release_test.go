@@ -27,7 +27,7 @@ import (
 // These tests do not build an old release. They write its entry to the coordination service instead.
 const (
 	oldMachinePath = coord.Root + "/machines/old"
-	oldRefusal     = "the machine old runs 1.8.0, and this release"
+	oldRefusal     = "the machine old runs 1.9.0, and this release"
 )
 
 func connectOldMachine(t *testing.T, c coord.Coordinator) (disconnect func()) {
@@ -35,7 +35,7 @@ func connectOldMachine(t *testing.T, c coord.Coordinator) (disconnect func()) {
 	if err := coord.CreateDirs(t.Context(), c, filepath.Dir(oldMachinePath)); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := c.Create(t.Context(), oldMachinePath, []byte(`{"release": "1.8.0"}`), coord.Persistent); err != nil {
+	if _, err := c.Create(t.Context(), oldMachinePath, []byte(`{"release": "1.9.0"}`), coord.Persistent); err != nil {
 		t.Fatal(err)
 	}
 	return func() {
@@ -95,7 +95,7 @@ func TestNodesWaitBesideAnOldMachine(t *testing.T) {
 	disconnect := connectOldMachine(t, treeOf(t, node, dir))
 	harness.ExpectOutput(t, 1, oldRefusal, "model", "delete", "m", "--yes")
 	harness.ExpectOutput(t, 1, oldRefusal, "cluster", "restore", "--force", backup)
-	harness.ExpectOutput(t, 0, "1.8.0", "machine", "list")
+	harness.ExpectOutput(t, 0, "1.9.0", "machine", "list")
 
 	port := porttest.Reserve(t, 20)
 	newcomer := harness.Launch(t, "jubatus", "up", "--address", "127.0.0.1", "--dir", t.TempDir(), "--join", invitation,

@@ -15,7 +15,7 @@ import (
 
 // latest is the latest release. A running cluster can be upgraded from it, and what its user docs show must keep working.
 // .ci/deploy/run reads this line, too.
-var latest = release{number: "1.9.0", commit: "4312b875"}
+var latest = release{number: "1.10.0", commit: "ba03438c"}
 
 type release struct{ number, commit string }
 

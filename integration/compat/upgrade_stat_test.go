@@ -9,7 +9,7 @@ import (
 	"github.com/jubatus/jubatus-go/integration/testkit/porttest"
 )
 
-// The keys of stat keep their one owner while any server or proxy runs the latest release, and then get a second one.
+// Both owners of a key of stat get each value once, whichever releases they and the proxy run.
 func TestRollingUpgradeOfStat(t *testing.T) {
 	t.Parallel()
 	const keys = 20
@@ -50,29 +50,25 @@ func TestRollingUpgradeOfStat(t *testing.T) {
 		return m
 	}
 
+	awaitCopies := func() {
+		waitUntil(t, "all keys have two copies", func() bool {
+			m := ring()
+			return m.Ring.Copies == 2 && m.Placement().Len() == 2 && m.Collected(m.Ring.Layout().Since)
+		})
+	}
+
 	servers[0].ready(t)
-	waitUntil(t, "both servers own keys", func() bool { return ring().Placement().Len() == 2 })
+	awaitCopies()
 	round("before the upgrade", oldProxy, newProxy)
+
 	for i, port := range ports {
 		servers[i].stop(t, syscall.SIGTERM)
-		servers[i] = now.server(t, "stat", clusterName, port, "--state", dirs[i])
-		round("during the upgrade", oldProxy, newProxy)
-	}
-	if m := ring(); m.Ring.Copies != 1 || m.Placement().Len() != 2 {
-		t.Fatalf("beside the old proxy, the manifest is %s", m.Text())
+		round("while a server is away", oldProxy, newProxy)
+		servers[i] = now.server(t, "stat", clusterName, port, "--state", dirs[i]).ready(t)
+		awaitCopies()
+		round("after a server's upgrade", oldProxy, newProxy)
 	}
 
-	oldProxy.stop(t, syscall.SIGTERM)
-	waitUntil(t, "all keys have two copies", func() bool {
-		m := ring()
-		return m.Ring.Copies == 2 && m.Collected(m.Ring.Layout().Since)
-	})
-	round("after the upgrade", newProxy)
-
-	late := dial(t, startProxy(old).addr)
-	if _, err := newExchange(t, "push", clusterName, "0", 1.0).send(t.Context(), late); err == nil {
-		t.Error("a late proxy of the latest release has updated only one owner")
-	}
 	servers[0].stop(t, syscall.SIGKILL)
-	round("after a crash", newProxy)
+	round("after a crash", oldProxy, newProxy)
 }

@@ -12,7 +12,7 @@ import (
 // Program is the version of this program, as in CHANGELOG.md. It is a constant
 // because builds from a checkout without tags, or from an archive, have no
 // version in their build information.
-const Program = "1.10.0"
+const Program = "1.11.0"
 
 // Protocol is the version of the original Jubatus whose protocol, files and
 // options this program has. Clients and scripts find it where the original
@@ -20,7 +20,7 @@ const Program = "1.10.0"
 const Protocol = "1.1.1"
 
 // OldestPeer is the earliest release that can run in one cluster with Program.
-const OldestPeer = "1.9.0"
+const OldestPeer = "1.10.0"
 
 // TooOldRemedy says how to upgrade a cluster that has a release before OldestPeer.
 const TooOldRemedy = "upgrade the running cluster to " + OldestPeer + " first, or stop all its nodes and start them with " + Program

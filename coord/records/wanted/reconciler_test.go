@@ -363,7 +363,7 @@ func TestReconcilerReportsDrained(t *testing.T) {
 // A machine with a release that is too old may connect after this one.
 func TestReconcilerRestsBesideAnOldMachine(t *testing.T) {
 	onSite(t, "", "b", situation{leaving: map[string]Departure{"b": {Host: "b"}}}, func(x *site) {
-		x.create(machinesPath+"/old", []byte(`{"release": "1.8.0"}`))
+		x.create(machinesPath+"/old", []byte(`{"release": "1.9.0"}`))
 		x.runReconciler()
 		pass(time.Minute)
 		if x.record().Leaving["b"].Drained {

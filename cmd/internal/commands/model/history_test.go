@@ -20,6 +20,7 @@ import (
 	"github.com/jubatus/jubatus-go/integration/testkit/ledgertest"
 	"github.com/jubatus/jubatus-go/integration/testkit/nettest"
 	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/version"
 	"github.com/jubatus/jubatus-go/learner/disk/modelfile"
 )
 
@@ -364,7 +365,7 @@ func TestRollbackPastDeadServer(t *testing.T) {
 		lost.stop()
 		time.Sleep(5 * time.Second)
 		own := server[slices.IndexFunc(server, func(c coord.Child) bool { return strings.HasPrefix(c.Name, lost.ip+"_") })]
-		machine := fmt.Appendf(nil, `{"agent": "%s:%d", "release": "1.9.0"}`, lost.ip, lost.port)
+		machine := fmt.Appendf(nil, `{"agent": "%s:%d", "release": %q}`, lost.ip, lost.port, version.Program)
 		for path, data := range map[string][]byte{coord.NodesPath("classifier", "main") + "/" + own.Name: own.Data, coord.Root + "/machines/" + lost.name: machine} {
 			_, err := session.Create(s.ctx, path, data, coord.Ephemeral) // as after a crash, until the session expires
 			s.check(err)

@@ -92,9 +92,9 @@ func TestDiagnose(t *testing.T) {
 		"behind an active server": {[]change{inactive, joining, stuck}, []want{{"does not serve", "wait until"}}},
 		"unreachable":             {[]change{silent}, []want{{addrB + " is registered, but does not answer: timeout", "log"}}},
 		"full disk":               {[]change{set("state_error", "no space")}, []want{{"cannot write its state directory, and refuses updates: no space", "'/my state'"}}},
-		"earlier release":         {[]change{set("program_version", "1.9.0")}, []want{{"the server " + addrB + " runs an earlier release", "-s jubaclassifier -t classifier -n 'my spam'"}}},
-		"too old":                 {[]change{set("program_version", "1.8.0")}, []want{{"runs an earlier release", "to 1.9.0 first, or stop all"}}},
-		"earlier, wanted": {[]change{set("program_version", "1.9.0"), func(o *Observation) {
+		"earlier release":         {[]change{set("program_version", "1.10.0")}, []want{{"the server " + addrB + " runs an earlier release", "-s jubaclassifier -t classifier -n 'my spam'"}}},
+		"too old":                 {[]change{set("program_version", "1.9.0")}, []want{{"runs an earlier release", "to 1.10.0 first, or stop all"}}},
+		"earlier, wanted": {[]change{set("program_version", "1.10.0"), func(o *Observation) {
 			o.Model, o.machines = wanted.Model{ID: "id", Servers: 2, Machines: map[string]int{"a": 2}}, []wanted.Machine{{Name: "a"}}
 		}}, []want{{"earlier release", "restart jubatus up"}}},
 		"later release": {[]change{set("program_version", "1.100.0")}, nil},

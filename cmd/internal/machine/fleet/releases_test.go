@@ -51,9 +51,9 @@ func TestCheckMachines(t *testing.T) {
 		"this release":     {entry: `{"release": "` + version.Program + `"}`},
 		"the oldest peer":  {entry: `{"release": "` + version.OldestPeer + `"}`},
 		"a later release":  {entry: `{"release": "1.100.0"}`},
-		"too old":          {entry: `{"release": "1.8.0"}`, except: "other", want: "the machine m runs 1.8.0"},
+		"too old":          {entry: `{"release": "1.9.0"}`, except: "other", want: "the machine m runs 1.9.0"},
 		"too old to say":   {entry: `{}`, want: "the machine m runs an earlier release"},
-		"its own old self": {entry: `{"release": "1.8.0"}`, except: "m"},
+		"its own old self": {entry: `{"release": "1.9.0"}`, except: "m"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := coordtest.NewFake().Open()
@@ -89,15 +89,15 @@ func TestCheckProcesses(t *testing.T) {
 		key, value  string // of its status; none if it does not answer
 		model, want string
 	}{
-		"an old server":               {server, `{"id": "a"}`, release, "1.8.0", "m", "the server 127.0.0.1:1 runs 1.8.0"},
-		"an old server, for a proxy":  {server, "", release, "1.8.0", "", "the server 127.0.0.1:1 runs 1.8.0"},
-		"that of another model":       {server, "", release, "1.8.0", "other", ""},
-		"an old proxy":                {proxy, `{"manifest":2}`, release, "1.8.0", "m", "the proxy 127.0.0.1:1 runs 1.8.0"},
+		"an old server":               {server, `{"id": "a"}`, release, "1.9.0", "m", "the server 127.0.0.1:1 runs 1.9.0"},
+		"an old server, for a proxy":  {server, "", release, "1.9.0", "", "the server 127.0.0.1:1 runs 1.9.0"},
+		"that of another model":       {server, "", release, "1.9.0", "other", ""},
+		"an old proxy":                {proxy, `{"manifest":2}`, release, "1.9.0", "m", "the proxy 127.0.0.1:1 runs 1.9.0"},
 		"the oldest peer":             {server, `{"id": "a"}`, release, version.OldestPeer, "m", ""},
 		"the original":                {server, "", "VERSION", "1.1.1", "m", ""},
 		"a crashed server":            {server, `{"id": "a"}`, "", "", "m", ""},
-		"a server that is not called": {server, present, release, "1.8.0", "m", ""},
-		"a proxy that is not called":  {proxy, manifest.ProxyEntry, release, "1.8.0", "m", ""},
+		"a server that is not called": {server, present, release, "1.9.0", "m", ""},
+		"a proxy that is not called":  {proxy, manifest.ProxyEntry, release, "1.9.0", "m", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			nettest.Simulate(t, func(t *testing.T) {
