@@ -14,7 +14,6 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/records/manifest"
-	"github.com/jubatus/jubatus-go/internal/version"
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/cluster/member"
 )
@@ -67,21 +66,9 @@ func (h *Holders) read(ctx context.Context) error {
 	return err
 }
 
-// firstRelease is the first release whose servers store copies, and keep them from counting twice in a MIX.
-const firstRelease = "1.10.0"
-
-// Supported reports whether all registered servers run a release that supports copies.
-func Supported(registered manifest.Servers) bool {
-	return !slices.ContainsFunc(registered, func(s manifest.Server) bool { return version.Before(s.Release, firstRelease) })
-}
-
 // candidates returns the servers that can be the holder of self. They begin with the next one in the order of addresses,
 // so that the servers of a cluster prefer different holders.
 func candidates(self manifest.Server, registered manifest.Servers) manifest.Servers {
-	if !Supported(registered) {
-		return nil
-	}
-
 	var before, after manifest.Servers
 	for _, s := range slices.SortedFunc(slices.Values(registered), byAddress) {
 		switch {

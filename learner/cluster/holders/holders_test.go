@@ -10,17 +10,16 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/records/manifest"
-	"github.com/jubatus/jubatus-go/internal/version"
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
 func server(port int, machine string) manifest.Server {
-	return manifest.Server{Identity: coord.Identity{Host: "h", Port: port}, Machine: machine, Disk: true, Release: version.Program}
+	return manifest.Server{Identity: coord.Identity{Host: "h", Port: port}, Machine: machine, Disk: true}
 }
 
 func TestCandidates(t *testing.T) {
-	self, diskless, earlier := server(2, "b"), server(3, "c"), server(3, "c")
-	diskless.Disk, earlier.Release = false, ""
+	self, diskless := server(2, "b"), server(3, "c")
+	diskless.Disk = false
 
 	for name, test := range map[string]struct {
 		registered manifest.Servers
@@ -29,7 +28,6 @@ func TestCandidates(t *testing.T) {
 		"the next address comes first": {manifest.Servers{server(4, "d"), server(1, "a"), self, server(3, "c")}, "[3 4 1]"},
 		"the same machine":             {manifest.Servers{server(1, "a"), self, server(3, "b")}, "[1]"},
 		"no disk":                      {manifest.Servers{server(1, "a"), self, diskless}, "[1]"},
-		"an earlier release":           {manifest.Servers{server(1, "a"), self, earlier}, "[]"},
 	} {
 		var ports []int
 		for _, s := range candidates(self, test.registered) {

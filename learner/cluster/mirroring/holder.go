@@ -8,7 +8,6 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord/records/manifest"
 	"github.com/jubatus/jubatus-go/internal/wait"
-	"github.com/jubatus/jubatus-go/learner/cluster/holders"
 	"github.com/jubatus/jubatus-go/learner/engine/waiting"
 	"github.com/jubatus/jubatus-go/learner/replica/lifecycle"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -112,19 +111,11 @@ func judge(s situation) verdict {
 	ownerIsGone := !s.manifest.Has(s.owner) && !s.registered.Has(s.owner)
 	holderIsCurrent := !s.manifest.Legacy && s.manifest.Has(s.holder) && s.epoch == s.manifest.Epoch.Number
 
-	// An owner that has gone back to an earlier release learns its predictions without telling anyone.
-	ownerIgnoresMirror := false
-	for _, server := range s.registered {
-		ownerIgnoresMirror = ownerIgnoresMirror || server.ID == s.owner && !holders.Supported(manifest.Servers{server})
-	}
-
 	switch {
 	case s.record.Mirror != s.mirror:
 		return discard
 	case holderIsCurrent && (ownerIsGone || s.record.TakenOver):
 		return takeOver
-	case ownerIgnoresMirror:
-		return discard
 	}
 	return keep
 }

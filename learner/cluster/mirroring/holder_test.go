@@ -5,30 +5,26 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/coord/records/manifest"
-	"github.com/jubatus/jubatus-go/internal/version"
 	"github.com/jubatus/jubatus-go/learner/engine/waiting"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
 func TestJudge(t *testing.T) {
-	register := func(release string) func(*situation) {
-		return func(s *situation) { s.registered = manifest.Servers{{ID: "owner", Release: release}} }
-	}
+	register := func(s *situation) { s.registered = manifest.Servers{{ID: "owner"}} }
 	for name, test := range map[string]struct {
 		change func(*situation)
 		want   verdict
 	}{
 		"the owner is gone":               {func(*situation) {}, takeOver},
 		"it is only away":                 {func(s *situation) { s.manifest.Roster["owner"] = manifest.Member{} }, keep},
-		"it is joining again":             {register(version.Program), keep},
-		"it runs an earlier release":      {register(""), discard},
+		"it is joining again":             {register, keep},
 		"it has another mirror":           {func(s *situation) { s.record.Mirror = "second" }, discard},
 		"it has revoked this one":         {func(s *situation) { s.record = syncState{} }, discard},
 		"the holder is not in the roster": {func(s *situation) { clear(s.manifest.Roster) }, keep},
 		"the holder has an earlier epoch": {func(s *situation) { s.epoch-- }, keep},
 		"the manifest is being restored":  {func(s *situation) { s.manifest.Legacy = true }, keep},
 		"a takeover was interrupted": {func(s *situation) {
-			register(version.Program)(s)
+			register(s)
 			s.record.TakenOver = true
 		}, takeOver},
 	} {

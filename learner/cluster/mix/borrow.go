@@ -2,7 +2,6 @@ package mix
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -12,8 +11,6 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/records/changes"
 	"github.com/jubatus/jubatus-go/internal/wait"
-	"github.com/jubatus/jubatus-go/learner/cluster/holders"
-	"github.com/jubatus/jubatus-go/learner/cluster/membership"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -47,7 +44,7 @@ func (p *participant) requestRoundsForCopies() {
 		switch {
 		case len(p.owed()) == 0:
 			wait.For(p.ctx, p.State.CopiesArrived())
-		case time.Since(lastRound) >= overdue && !p.borrowingDeferred.Load():
+		case time.Since(lastRound) >= overdue:
 			p.scheduler.requestRound()
 		}
 	}
@@ -62,7 +59,7 @@ func (p *participant) noteAbsentIncarnations(before changes.ModelVersion) {
 		return now.Changes[incarnation] > before.Changes[incarnation]
 	})
 
-	wanted := len(p.absentIncarnations) > 0 && !p.borrowingDeferred.Load()
+	wanted := len(p.absentIncarnations) > 0
 	p.wantsToBorrow.Store(wanted)
 	if wanted {
 		p.scheduler.requestRound()
@@ -72,32 +69,13 @@ func (p *participant) noteAbsentIncarnations(before changes.ModelVersion) {
 // wantsAnotherRound is the answer to a chunked put_diff of a server that will borrow in the next round.
 var wantsAnotherRound = mpack.AppendBool(nil, true)
 
-var errEarlierRelease = errors.New("a server of an earlier release could count borrowed updates twice")
-
-// borrowForAbsentIncarnations replays the copies of the incarnations that missed the last MIX, before a diff is made. After an
-// error, the server must not send a diff. The caller must hold p.diffLock.
-func (p *participant) borrowForAbsentIncarnations() error {
-	if !p.holdsCopies() {
-		return nil
-	}
-	incarnations, pending := p.absentIncarnations, len(p.State.Borrowed()) > 0
+// borrowForAbsentIncarnations replays the copies of the incarnations that missed the last MIX, before a diff is made. The caller
+// must hold p.diffLock.
+func (p *participant) borrowForAbsentIncarnations() {
+	incarnations := p.absentIncarnations
 	p.absentIncarnations = nil
-	if len(incarnations) == 0 && !pending {
-		return nil
-	}
-
-	// Every server of this round has registered before now, so a new reading shows them all.
-	err := p.checkAllKnowCopies()
-	p.borrowingDeferred.Store(errors.Is(err, errEarlierRelease))
-	switch {
-	case err != nil && !pending:
-		p.absentIncarnations = incarnations
-		return nil
-	case errors.Is(err, errEarlierRelease):
-		p.server.Status.Report(membership.Damaged) // only copying a peer's model removes the borrowed changes
-		return err
-	case err != nil || !p.server.Status.State().Current:
-		return err
+	if !p.holdsCopies() || !p.server.Status.State().Current {
+		return
 	}
 
 	for _, incarnation := range incarnations {
@@ -110,18 +88,6 @@ func (p *participant) borrowForAbsentIncarnations() error {
 			p.Updated(replayed)
 		}
 	}
-	return nil
-}
-
-// checkAllKnowCopies returns errEarlierRelease unless all registered servers obey the rules of this file.
-func (p *participant) checkAllKnowCopies() error {
-	ctx, cancel := context.WithTimeout(p.ctx, coordinationTimeout)
-	defer cancel()
-	registered, err := p.server.Member.Store.Registered(ctx)
-	if err == nil && !holders.Supported(registered) {
-		return errEarlierRelease
-	}
-	return err
 }
 
 // hasUnsharedChangesOf reports whether a result has changes that would also stay in this server's next diff. Either a holder

@@ -50,7 +50,7 @@ func (m *linearMixer) shareBeforeExit(ctx context.Context) error {
 	waiting, stop := m.master.Answering(ctx)
 	defer stop()
 
-	// Stop after one successful round for held copies: they stay owed while an earlier release takes part.
+	// Stop after one successful round for held copies: those that cannot be replayed stay owed, and new ones can keep arriving.
 	var triedCopies atomic.Bool
 	owesCopies := func() bool { return !triedCopies.Load() && len(m.owed()) > 0 }
 	unshared := func() bool {

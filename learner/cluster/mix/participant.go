@@ -52,9 +52,6 @@ type participant struct {
 
 	// wantsToBorrow is set if the last result has left absentIncarnations whose copies this server may replay.
 	wantsToBorrow atomic.Bool
-
-	// borrowingDeferred is set if a server of an earlier release has kept this server from borrowing.
-	borrowingDeferred atomic.Bool
 }
 
 var errConfigNotSet = errors.New("config_not_set")
@@ -171,9 +168,7 @@ func (p *participant) makeDiff(compact bool, working func()) (b []byte, err erro
 	if err := p.checkReady(); err != nil {
 		return nil, err
 	}
-	if err := p.borrowForAbsentIncarnations(); err != nil {
-		return nil, err
-	}
+	p.borrowForAbsentIncarnations()
 	defer p.journal.Pause(p.ctx)()
 	p.withReadLock(func() {
 		working()

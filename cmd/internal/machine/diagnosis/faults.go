@@ -20,7 +20,7 @@ const (
 	repairNetwork = "check the network and the firewalls between these machines. " +
 		"If a server has too many open files, raise its limit (ulimit -n, or LimitNOFILE for systemd)"
 	repairHungDisk = "repair the disk or the network volume of its state directory, or stop its machine"
-	restoreHolder  = "check the network and the disks of the other machines, and complete any upgrade. The copies then catch up by themselves"
+	restoreHolder  = "check the network and the disks of the other machines. The copies then catch up by themselves"
 	awaitRejoin    = "remove the cause, and the server returns by itself"
 )
 
