@@ -11,7 +11,6 @@ import (
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 	"github.com/jubatus/jubatus-go/rpc/service"
-	"github.com/jubatus/jubatus-go/rpc/wire/updateid"
 )
 
 // This file connects a server with the ring in its cluster's manifest.
@@ -62,10 +61,6 @@ func handoverCallOf(m *service.Method, req *rpc.Request) handover.Call {
 		c.Stamp, c.Stamped = manifest.ReadStamp(d.Raw())
 		if m.Routing == service.Hashed {
 			c.Key = d.Raw()
-		}
-		if m.Doubles && m.Lock != service.Analysis {
-			_, surplus := updateid.Split(req.Params, len(m.Args))
-			_, c.Tagged = updateid.Read(surplus)
 		}
 	}
 	return c

@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/coord/records/manifest"
 	"github.com/jubatus/jubatus-go/integration/testkit/coordtest"
 	"github.com/jubatus/jubatus-go/integration/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/integration/testkit/nettest"
-	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/daemon"
 )
 
@@ -48,16 +48,13 @@ const (
 
 // withStat runs f with servers of a configuration of stat on the hosts of some letters. before, unless it is nil,
 // prepares the world before they start.
-func withStat(t *testing.T, config, hosts string, before func(*world), f func(p *pushes)) {
+func withStat(t *testing.T, config, hosts string, f func(p *pushes)) {
 	t.Parallel()
 	nettest.Simulate(t, func(t *testing.T) {
 		e := engineOf("stat/starter")
 		e.configs[0] = cmp.Or(config, e.configs[0])
 		s := &schedule{world: newWorld(t, 0, e)}
 		defer s.close()
-		if before != nil {
-			before(s.world)
-		}
 		s.machines = nil
 		s.addServers(hosts)
 		f(&pushes{schedule: s, values: map[string][]float64{}})
@@ -156,7 +153,7 @@ func (p *pushes) wantCopies(when string, n int) {
 }
 
 func TestStatSurvivesLostHosts(t *testing.T) {
-	withStat(t, "", "abbc", nil, func(p *pushes) {
+	withStat(t, "", "abbc", func(p *pushes) {
 		p.push(3)
 		p.pushAt(proxyAddr, "rare")
 		p.killHost("b")
@@ -173,7 +170,7 @@ func TestStatSurvivesLostHosts(t *testing.T) {
 
 // Each owner of a key misses other pushes, so neither a count nor the window of one of them would do.
 func TestOwnersOfStatTakeTurns(t *testing.T) {
-	withStat(t, "", "abc", nil, func(p *pushes) {
+	withStat(t, "", "abc", func(p *pushes) {
 		p.push(statWindow - 10)
 		for i, m := range p.machines {
 			p.kill(m)
@@ -201,7 +198,7 @@ func TestOwnersOfStatTakeTurns(t *testing.T) {
 }
 
 func TestStatIsScaled(t *testing.T) {
-	withStat(t, "", "a", nil, func(p *pushes) {
+	withStat(t, "", "a", func(p *pushes) {
 		p.push(3)
 		p.pushAt(proxyAddr, "rare")
 		p.calls.Go(func() { p.addServers("bcd") })
@@ -221,7 +218,7 @@ func TestStatIsScaled(t *testing.T) {
 
 // The owners collect what a client has given to any server directly.
 func TestDirectPushesReachTheOwners(t *testing.T) {
-	withStat(t, "", "abc", nil, func(p *pushes) {
+	withStat(t, "", "abc", func(p *pushes) {
 		for _, m := range p.machines {
 			time.Sleep(time.Millisecond)
 			p.pushAt(m.addr(), "key")
@@ -232,7 +229,7 @@ func TestDirectPushesReachTheOwners(t *testing.T) {
 }
 
 func TestBackupsOfStatHaveEachValueOnce(t *testing.T) {
-	withStat(t, "", "abc", nil, func(p *pushes) {
+	withStat(t, "", "abc", func(p *pushes) {
 		p.push(3)
 		p.must(proxyAddr, "save", "three")
 		saved := maps.Clone(p.values)
@@ -258,25 +255,37 @@ func TestBackupsOfStatHaveEachValueOnce(t *testing.T) {
 	})
 }
 
-// registerOldGateway adds the entry of a gateway of release 1.9.0.
-func registerOldGateway(w *world) {
-	check(w.t, coord.CreateDirs(w.t.Context(), w.admin, coord.ProxiesPath(activity.Gateway)))
-	_, err := w.admin.Create(w.t.Context(), oldGateway, []byte(`{"manifest":2}`), coord.Persistent)
-	check(w.t, err)
+// keepOneCopy gives an empty model the ring of a stored one whose keys have one owner. A member that never runs keeps the
+// servers from changing that, until release removes it.
+func (p *pushes) keepOneCopy() (release func()) {
+	absent := manifest.Server{Identity: coord.Identity{Host: "127.0.0.1", Port: 1}, ID: "absent", Disk: true}
+	change := func(f func(manifest.Manifest, manifest.Servers) (manifest.Manifest, error)) {
+		_, err := p.store().Update(p.t.Context(), f)
+		check(p.t, err)
+	}
+
+	change(func(m manifest.Manifest, registered manifest.Servers) (manifest.Manifest, error) {
+		return m.WithCopies(1).Admit(absent, registered), nil
+	})
+	time.Sleep(time.Second)
+	return func() {
+		change(func(m manifest.Manifest, _ manifest.Servers) (manifest.Manifest, error) {
+			return m.Forget(absent.ID), nil
+		})
+	}
 }
 
-var oldGateway = coord.ProxyPath(activity.Gateway, coord.Identity{Host: "127.0.0.1", Port: 1})
-
-func TestStatGetsSecondCopiesAfterAnUpgrade(t *testing.T) {
-	withStat(t, "", "abc", registerOldGateway, func(p *pushes) {
+func TestStoredStatGetsSecondCopies(t *testing.T) {
+	withStat(t, "", "abc", func(p *pushes) {
+		release := p.keepOneCopy()
 		p.push(statWindow + 2)
 		p.pushAt(proxyAddr, "rare")
 		p.remove("key0")
-		p.wantCopies("beside an old gateway", 1)
+		p.wantCopies("at first", 1)
 
 		away := p.machines[0]
 		p.end(away, daemon.ErrPause)
-		check(p.t, p.admin.Delete(p.t.Context(), oldGateway))
+		release()
 		time.Sleep(15 * time.Second)
 		if copies := p.manifest().Ring.Copies; copies != 1 {
 			p.t.Errorf("the ring has %d copies, although a server with only copies is away", copies)
@@ -297,7 +306,7 @@ func TestStatGetsSecondCopiesAfterAnUpgrade(t *testing.T) {
 // An owner at its limit takes a new key if the other owner has room for it, so both give the same answers.
 func TestOwnersOfStatAgreeAtTheirLimit(t *testing.T) {
 	const maxKeys = 5
-	withStat(t, fmt.Sprintf(`{"edition":3,"window_size":%d,"max_keys":%d}`, statWindow, maxKeys), "abc", nil, func(p *pushes) {
+	withStat(t, fmt.Sprintf(`{"edition":3,"window_size":%d,"max_keys":%d}`, statWindow, maxKeys), "abc", func(p *pushes) {
 		for i := range 40 {
 			key := fmt.Sprint("key", i)
 			p.values[key] = nil
@@ -318,7 +327,7 @@ func TestOwnersOfStatAgreeAtTheirLimit(t *testing.T) {
 
 // All keys of edition 1 share one window, so they cannot have copies.
 func TestStatReturnsToOneCopyInEdition1(t *testing.T) {
-	withStat(t, "", "abc", nil, func(p *pushes) {
+	withStat(t, "", "abc", func(p *pushes) {
 		p.push(1)
 		p.stopCluster()
 		p.engine.configs[0] = `{"window_size":1000}`

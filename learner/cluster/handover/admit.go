@@ -17,7 +17,6 @@ type Call struct {
 	Stamped bool
 	Stamp   manifest.Stamp
 	Key     []byte // the key, if the method is routed by a hash
-	Tagged  bool   // whether it has the tag that an update needs to reach two owners; see service.Method.Doubles
 }
 
 // Refusal is the error of a call that was not executed.
@@ -29,7 +28,6 @@ var (
 	errEpoch      = refusal("it has the model of another epoch")
 	errNoOwner    = refusal("it does not own the key")
 	errCollecting = refusal("it is collecting the data of the key from all members; jubatus cluster check lists those that are away")
-	errUntagged   = refusal("its keys have two owners, which a proxy of release 1.9.0 cannot update; upgrade that proxy")
 	errReserved   = refusal("its keys are being reassigned")
 )
 
@@ -73,8 +71,6 @@ func (h *Handover) Execute(ctx context.Context, c *Call, do func() error) error 
 		return errNoOwner
 	case reserved, h.hasSurplusCopies(p):
 		return errReserved
-	case !reads && c.Method.Doubles && p.Ring.Copies > 1 && !c.Tagged:
-		return errUntagged
 	case (reads || h.Conditional(c.Method.Name)) && !complete():
 		return errCollecting
 	}

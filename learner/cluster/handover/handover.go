@@ -190,7 +190,7 @@ func (d *driver) step(ctx context.Context, state *lifecycle.State) (time.Duratio
 			return 0, err
 		}
 	}
-	upgrading, unresized := d.resize(ctx)
+	unresized := d.resize(ctx)
 	rejoining := d.caughtUp.Load() != absences
 	unannounced := d.announce(ctx, absences)
 	if errors.Is(unannounced, errMoved) {
@@ -218,9 +218,6 @@ func (d *driver) step(ctx context.Context, state *lifecycle.State) (time.Duratio
 	pause, err := d.expire(ctx, registered)
 	if len(d.repeats) > 0 && (pause == 0 || time.Until(d.repeats[0]) < pause) {
 		pause = max(time.Until(d.repeats[0]), time.Millisecond)
-	}
-	if upgrading && (pause == 0 || upgradePollPeriod < pause) {
-		pause = upgradePollPeriod
 	}
 	return pause, errors.Join(unresized, unannounced, unlocated, incomplete, err, d.renew(ctx))
 }

@@ -102,7 +102,7 @@ func (r *run) scale(o *scaleOptions) error {
 	name := r.args[0]
 	n := o.servers
 	if m.Fixed() && n != m.Servers {
-		return fmt.Errorf("the values of stat do not move between servers in edition 1, or until all machines are upgraded: "+
+		return fmt.Errorf("the values of stat do not move between servers in edition 1, or until each key has two owners: "+
 			"export %s, delete it, and create it --from the file with --servers %d", name, n)
 	}
 	_, machines, err := r.machines()
