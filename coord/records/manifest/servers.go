@@ -19,9 +19,7 @@ type Server struct {
 	Disk     bool           `json:"disk"`
 	// Machine is equal for servers that fail together.
 	Machine string `json:"machine,omitempty"`
-	// RecordsSaves is only read by release 1.9.0, which takes a server without it for one that lacks package saverecord.
-	RecordsSaves bool `json:"saves,omitempty"`
-	// Release is the version of the server's program. It is empty up to release 1.9.0.
+	// Release is the version of the server's program. Peers refuse to run beside one that is too old.
 	Release string `json:"release,omitempty"`
 }
 
@@ -78,6 +76,5 @@ func (s Store) Registered(ctx context.Context) (Servers, error) {
 	return list, nil
 }
 
-// ProxyEntry is the data of a proxy's ephemeral node. Release 1.9.0 reads "manifest", the latest version of the
-// manifest that the proxy knows.
-const ProxyEntry = `{"manifest":2,"release":"` + version.Program + `"}`
+// ProxyEntry is the data of a proxy's ephemeral node.
+const ProxyEntry = `{"release":"` + version.Program + `"}`

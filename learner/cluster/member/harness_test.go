@@ -37,7 +37,7 @@ var (
 	quiet       = slog.New(slog.DiscardHandler)
 	errInjected = errors.New("injected failure")
 
-	peer = manifest.Server{Identity: coord.Identity{Host: "127.0.0.1", Port: 2}, ID: "peer", Disk: true, RecordsSaves: true}
+	peer = manifest.Server{Identity: coord.Identity{Host: "127.0.0.1", Port: 2}, ID: "peer", Disk: true}
 )
 
 // rig is one real Server. Its engine, journal, mixer and peers are fakes, which record what they are asked to do.

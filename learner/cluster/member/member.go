@@ -90,10 +90,7 @@ func (m *Member) newCard(service string) card {
 func (m *Member) Server() manifest.Server {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return manifest.Server{
-		Identity: m.Identity, ID: m.card.ID, Disk: m.Dir != "", Machine: m.Machine,
-		RecordsSaves: m.Epochs, Release: version.Program,
-	}
+	return manifest.Server{Identity: m.Identity, ID: m.card.ID, Disk: m.Dir != "", Machine: m.Machine, Release: version.Program}
 }
 
 // Cached returns the manifest that was read last. It does not wait.

@@ -93,7 +93,7 @@ func TestCheckProcesses(t *testing.T) {
 		"an old server, for a proxy":  {server, "", release, "1.9.0", "", "the server 127.0.0.1:1 runs 1.9.0"},
 		"that of another model":       {server, "", release, "1.9.0", "other", ""},
 		"an old proxy":                {proxy, `{"manifest":2}`, release, "1.9.0", "m", "the proxy 127.0.0.1:1 runs 1.9.0"},
-		"the oldest peer":             {server, `{"id": "a"}`, release, version.OldestPeer, "m", ""},
+		"the oldest peer":             {server, "", release, version.OldestPeer, "m", ""},
 		"the original":                {server, "", "VERSION", "1.1.1", "m", ""},
 		"a crashed server":            {server, `{"id": "a"}`, "", "", "m", ""},
 		"a server that is not called": {server, present, release, "1.9.0", "m", ""},
