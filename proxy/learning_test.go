@@ -32,7 +32,6 @@ type recommended struct {
 type reporting struct {
 	*server
 	callTime              atomic.Int64 // for which a call needs the server's only processor
-	reportsDurations      atomic.Bool  // it reports its load as release 1.9.0 does
 	crowded, alwaysSpread atomic.Bool
 	diskHangs             atomic.Bool // calls of train do not end
 	trained, predicted    atomic.Int32
@@ -57,13 +56,10 @@ func withRecommended(t *testing.T, f func(t *testing.T, m *recommended)) {
 
 func report(t *testing.T, s *server) *reporting {
 	r := &reporting{server: s}
-	running, durations := workload.NewMeter(), workload.NewMeter()
+	running := workload.NewMeter()
 	load := workload.NewProcessor(func() (time.Duration, time.Duration) { return running.Total(), 0 })
 	s.srv.HandleProbe(workload.Method, func(context.Context) uint64 {
 		report := load.Report()
-		if r.reportsDurations.Load() {
-			report = workload.Report{Learning: durations.Total()}
-		}
 		report.AlwaysSpread, report.Crowded = r.alwaysSpread.Load(), r.crowded.Load()
 		return report.Encode()
 	})
@@ -84,11 +80,7 @@ func report(t *testing.T, s *server) *reporting {
 			req.Commit()
 		}
 		load.Begin(class, req.Source, size)
-		durations.Begin()
-		return func() {
-			durations.End()
-			load.End(class, size)
-		}
+		return func() { load.End(class, size) }
 	})
 	s.does(func(method string, _ []byte) ([]byte, error) {
 		counts[method].Add(1)
@@ -290,20 +282,7 @@ func TestExamplesAreSpreadOnlyDuringAnOverload(t *testing.T) {
 			defer wait.Go(m.t.Context(), func(context.Context) { m.repeat("predict", 5*time.Second, 0, m.connections(16)...) })()
 			m.repeat("train", 5*time.Second, 20*callTime, m.connections(2)...)
 		}, false},
-		"an import beside predictions, on servers that report durations": {func(m *recommended) {
-			for _, s := range m.servers {
-				s.reportsDurations.Store(true)
-			}
-			defer wait.Go(m.t.Context(), func(context.Context) { m.repeat("predict", 5*time.Second, 0, m.connections(8)...) })()
-			m.repeat("train", 5*time.Second, 0, m.client)
-		}, false},
 
-		"several clients of servers that report durations": {func(m *recommended) {
-			for _, s := range m.servers {
-				s.reportsDurations.Store(true)
-			}
-			m.repeat("train", 4*time.Second, 0, m.connections(4)...)
-		}, true},
 		"several clients without pauses": {func(m *recommended) { m.repeat("train", 4*time.Second, 0, m.connections(4)...) }, true},
 		"one client on each proxy": {func(m *recommended) {
 			m.repeat("train", 4*time.Second, 0, m.client, m.anotherProxy(), m.anotherProxy())

@@ -116,7 +116,7 @@ func (c *cluster) pollServerLoad() {
 		learning := meanLoad(report.Learning-before.Learning, elapsed)
 		sample.learning += learning
 		sample.querying += meanLoad(report.Querying-before.Querying, elapsed)
-		if report.ProcessorTime && learning > workingLoad {
+		if learning > workingLoad {
 			server.learningUntil.Store(clock.Monotonic(now.Add(workingLifetime)))
 		}
 	}

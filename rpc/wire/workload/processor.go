@@ -36,7 +36,7 @@ const minSampleInterval = 50 * time.Millisecond
 
 // NewProcessor returns a Processor without calls.
 func NewProcessor(clock ProcessorClock) *Processor {
-	p := &Processor{clock: clock, sampledAt: time.Now(), report: Report{ProcessorTime: true}}
+	p := &Processor{clock: clock, sampledAt: time.Now()}
 	p.updates.durations = NewMeter()
 	p.querying.durations = NewMeter()
 	p.running, p.starved = clock()

@@ -67,7 +67,7 @@ func TestProcessor(t *testing.T) {
 			time.Sleep(time.Second - test.duration)
 
 			running, starved = test.running, test.starved
-			want := Report{ProcessorTime: true, Learning: test.learning, Querying: test.querying}
+			want := Report{Learning: test.learning, Querying: test.querying}
 			if got := p.Report(); got != want {
 				t.Errorf("%s: got %+v, want %+v", name, got, want)
 			}

@@ -81,15 +81,12 @@ type Report struct {
 	// Learning is the total processor time that the server has needed for calls that write, and Querying that for
 	// predictions and queries. Both start again at 0 after twelve days.
 	Learning, Querying time.Duration
-	// ProcessorTime is set if the two times are as described. A server of release 1.9.0 does not set it. It reports the
-	// sums of its calls' durations instead, and counts predictions as Learning.
-	ProcessorTime bool
 	// SeveralSources is set if the recent updates have come from several connections at the same time.
 	SeveralSources bool
 }
 
 // An encoded Report is one number. From its lowest bit up, it has two flags, the two times in milliseconds, and two more
-// flags.
+// flags. processorTimeBit is always set, because proxies of release 1.10.0 do not trust the times without it.
 const (
 	alwaysSpreadBit   = 1
 	crowdedBit        = 2
@@ -102,15 +99,13 @@ const (
 )
 
 // Encode returns the result of Method.
-func (r Report) Encode() (n uint64) {
+func (r Report) Encode() uint64 {
+	n := uint64(processorTimeBit)
 	if r.AlwaysSpread {
 		n |= alwaysSpreadBit
 	}
 	if r.Crowded {
 		n |= crowdedBit
-	}
-	if r.ProcessorTime {
-		n |= processorTimeBit
 	}
 	if r.SeveralSources {
 		n |= severalSourcesBit
@@ -125,7 +120,6 @@ func Decode(n uint64) Report {
 	return Report{
 		AlwaysSpread:   n&alwaysSpreadBit != 0,
 		Crowded:        n&crowdedBit != 0,
-		ProcessorTime:  n&processorTimeBit != 0,
 		SeveralSources: n&severalSourcesBit != 0,
 		Learning:       time.Duration(n>>learningShift&timeMask) * time.Millisecond,
 		Querying:       time.Duration(n>>queryingShift&timeMask) * time.Millisecond,

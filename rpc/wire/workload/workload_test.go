@@ -33,10 +33,14 @@ func TestClassOf(t *testing.T) {
 func TestReportEncoding(t *testing.T) {
 	const longest = timeMask * time.Millisecond
 	for _, r := range []Report{{}, {AlwaysSpread: true, Learning: longest}, {Crowded: true, Querying: longest}, {Learning: time.Second},
-		{ProcessorTime: true}, {SeveralSources: true}} {
+		{SeveralSources: true}} {
 		if got := Decode(r.Encode()); got != r {
 			t.Errorf("got %+v, want %+v", got, r)
 		}
+	}
+
+	if n := (Report{}).Encode(); n != 1<<62 {
+		t.Errorf("an empty report is %#x, want only the bit that proxies of release 1.10.0 require", n)
 	}
 
 	wrapped := Report{Learning: longest + 2*time.Millisecond}
