@@ -95,7 +95,7 @@ func TestCalibrationIsReplayed(t *testing.T) {
 	})
 }
 
-// The clients and proxies of release 1.9.0 send one flag, and refuse a label with a further field.
+// Clients that send only one flag refuse a label with a further field.
 func TestAveragePrecisionTakesASecondFlag(t *testing.T) {
 	t.Parallel()
 	nettest.Simulate(t, func(t *testing.T) {

@@ -142,7 +142,7 @@ func TestCombinedFilesHaveEachValueOnce(t *testing.T) {
 		}
 		node{e, t, goldentest.InProcess(e)}.want(want, "count", "k")
 		if format := e.Pack(nil)[1]; format != plainFormat {
-			t.Errorf("the combined model has the format %d, which release 1.9.0 cannot load", format)
+			t.Errorf("the combined model has the format %d, want that without copies", format)
 		}
 	}
 }

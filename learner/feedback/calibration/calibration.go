@@ -1,7 +1,7 @@
 // Package calibration keeps how a model's recent answers compare with the truth. Thresholds turns that into the precision and
 // recall at each probability, and Errors into the quantiles of an estimate.
 //
-// Unlike an evaluation, both belong to the model: model files, journals and MIX carry them, where release 1.9.0 ignores them.
+// Unlike an evaluation, both belong to the model: model files, journals and MIX carry them.
 // Their methods need the model's lock: exclusive to add something, shared to read.
 package calibration
 
@@ -83,7 +83,7 @@ func OutgrownBy(call, examples uint64) bool { return call > examples }
 // trailing has the methods of a mixable that are the same for both records.
 type trailing struct{}
 
-// Trailing makes MIX send the diff where release 1.9.0 ignores it, for a rolling upgrade.
+// Trailing makes MIX send the diff after the engine's own, so that journaled results without it stay valid.
 func (trailing) Trailing() {}
 
 // Version returns 0, because a diff fits any earlier state.

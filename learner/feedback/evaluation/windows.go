@@ -78,7 +78,7 @@ func (r *result) mergeWindows(lists [][]byte, merge windowMerger) (err error) {
 		return nil
 	}
 
-	// The lists have no ranges, which proxies of release 1.9.0 would refuse. So the coverage of the servers' own windows is used.
+	// The lists have no ranges, so the coverage of the servers' own windows is used.
 	short, long := r.few.baselines.coverage, r.many.baselines.coverage
 	r.few, r.many, err = merge(lists)
 	r.few.baselines.coverage, r.many.baselines.coverage = short, long

@@ -37,7 +37,7 @@ func Flags(m *service.Method) int {
 }
 
 // WantsAveragePrecision reports whether the arguments of get_evaluation ask for that field. It takes a second true, because
-// the clients and proxies of release 1.9.0 send the first one, and refuse the field.
+// clients that send only the first one refuse the field.
 func WantsAveragePrecision(args mpack.Reader) bool { return WantsRemarks(args, 0) }
 
 // WantsRemarks reports whether the arguments of a method that takes n ask for remarks.

@@ -221,8 +221,6 @@ func (o Observation) resolveRows() string {
 		return restoreMachines
 	case len(o.excused()) > 0:
 		return restoreWithdrawn
-	case !o.manifest.Ring.Located():
-		return "upgrade all machines and proxies; the rows then move by themselves"
 	default:
 		return "wait until its servers have copied the rows"
 	}

@@ -29,10 +29,10 @@ func placedOn(typ, machines string) Observation {
 
 func TestRisksOfModels(t *testing.T) {
 	unrecorded := placedOn("recommender", "aabc")
-	upgrading := unrecorded
-	upgrading.manifest = unrecorded.manifest.Found(2)
-	moving := upgrading
-	moving.manifest = upgrading.manifest.Locate(upgrading.registered)
+	unlocated := unrecorded
+	unlocated.manifest = unrecorded.manifest.Found(2)
+	moving := unlocated
+	moving.manifest = unlocated.manifest.Locate(unlocated.registered)
 	settled := moving
 	for id := range settled.manifest.Roster {
 		settled.manifest = settled.manifest.Collect(id, settled.manifest.Ring.Version)
@@ -44,16 +44,16 @@ func TestRisksOfModels(t *testing.T) {
 		Observation
 		cost, what, remedy string
 	}{
-		"two machines":            {Observation: placedOn("classifier", "aab")},
-		"rows on two machines":    {Observation: settled},
-		"no servers":              {Observation: placedOn("classifier", "")},
-		"one server":              {placedOn("classifier", "a"), "model", "machine a would lose classifier/my shop", "jubatus model scale 'my shop' 3"},
-		"servers on one machine":  {placedOn("graph", "bb"), "model", "machine b would", "wait"},
-		"stat":                    {placedOn("stat", "abc"), "keys", "machines a, b, c", "backup"},
-		"the original's ring":     {unrecorded, "rows", "machine a could", "at most one"},
-		"before the last upgrade": {upgrading, "rows", "machine a could", "upgrade all"},
-		"while rows move":         {moving, "rows", "machine a could", "wait"},
-		"a machine is away":       {degraded, "rows", "machines a, b could", "start the machines"},
+		"two machines":           {Observation: placedOn("classifier", "aab")},
+		"rows on two machines":   {Observation: settled},
+		"no servers":             {Observation: placedOn("classifier", "")},
+		"one server":             {placedOn("classifier", "a"), "model", "machine a would lose classifier/my shop", "jubatus model scale 'my shop' 3"},
+		"servers on one machine": {placedOn("graph", "bb"), "model", "machine b would", "wait"},
+		"stat":                   {placedOn("stat", "abc"), "keys", "machines a, b, c", "backup"},
+		"the original's ring":    {unrecorded, "rows", "machine a could", "at most one"},
+		"before rows move":       {unlocated, "rows", "machine a could", "wait"},
+		"while rows move":        {moving, "rows", "machine a could", "wait"},
+		"a machine is away":      {degraded, "rows", "machines a, b could", "start the machines"},
 	} {
 		got, found := test.risk()
 		described := strings.Contains(got.What, test.what) && strings.Contains(got.Remedy, test.remedy)

@@ -129,7 +129,7 @@ func (s *schema) listKinds() {
 }
 
 // onlyLabelHasCommas reports whether the label has decimal commas, and no input shows that. The web page reads a
-// target in the notation of the inputs unless the target declares its own, which servers of release 1.9.0 refuse.
+// target in the notation of the inputs unless the target declares its own.
 func (s *schema) onlyLabelHasCommas() bool {
 	for i, c := range s.Columns {
 		isNumber := c.Use == AsNumber || c.Use == asWeight

@@ -66,7 +66,7 @@ func dueEarly(slots int) int { return max(slots/8, (slots-2000)/4) }
 func (s *Stream) Add(p *Point) { s.add(p, due) }
 
 // AddAndReviseEarly is like Add with the more frequent revisions of release 1.9.0. The servers of a cluster only find
-// the same clusters if they revise at the same points, so they need it for the results of a MIX with that release.
+// the same clusters if they revise at the same points, so they need it to replay the results of MIX that it has journaled.
 func (s *Stream) AddAndReviseEarly(p *Point) { s.add(p, dueEarly) }
 
 func (s *Stream) add(p *Point, due func(slots int) int) {
