@@ -61,8 +61,8 @@ func (a *admission) checkNotWithdrawn() error {
 	return nil
 }
 
-// checkNotFenced refuses the call req if the server has withdrawn, and its cluster has meanwhile replaced the model or
-// forgotten this server.
+// checkNotFenced refuses the call req if the server has withdrawn, and its cluster has meanwhile replaced the model, made a
+// commit, or forgotten this server.
 func (c *cluster) checkNotFenced(ctx context.Context, req *rpc.Request, kind lifecycle.Call) error {
 	withdrawn := c.watchdog.Withdrawn() != ""
 	if !withdrawn && !c.justRejoined.Load() {

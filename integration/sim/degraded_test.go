@@ -368,6 +368,26 @@ func TestAWithdrawnServerAnswersItsOwnGateway(t *testing.T) {
 	})
 }
 
+// No commit waits for a server that has withdrawn, so its answers would have a label that the cluster has deleted.
+func TestAWithdrawnServerRefusesCallsAfterACommit(t *testing.T) {
+	withGateways(t, 0, "classifier", "abc", func(s site) {
+		s.must(s.gateways["a"], "set_label", "deleted")
+		s.closePorts("c", rejecting)
+		s.traffic(6 * time.Second)
+		s.wantWithdrawn("c")
+		s.must(s.gateways["c"], "get_labels")
+
+		s.must(s.gateways["a"], "delete_label", "deleted")
+		if labels, _, err := s.counts(s.gateways["c"]); err == nil {
+			s.t.Errorf("the server's gateway answers %v", labels)
+		}
+		if labels, _, err := s.counts(s.machines[2].addr()); !refusal(err) {
+			s.t.Errorf("the server answers %v, %v", labels, err)
+		}
+		s.compare()
+	})
+}
+
 func TestClearReachesAServerBehindAFirewall(t *testing.T) {
 	withGateways(t, 0, "classifier", "abc", func(s site) {
 		time.Sleep(2 * time.Second)

@@ -129,7 +129,7 @@ func (o *oracle) end(u *update, err error) {
 // visible reports whether every answer must reflect an acknowledged call, even before the cluster has settled.
 func (o *oracle) visible(u *update, at *interval) bool {
 	switch {
-	case !u.before(at), o.withdrawn(at):
+	case !u.before(at):
 		return false
 	case u.reach == committed: // but a server notices only after a moment that it has been cut off
 		return true

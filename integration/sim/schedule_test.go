@@ -154,27 +154,7 @@ func refusal(err error) bool {
 
 func (s *schedule) query() {
 	addr := s.target()
-	if last := s.lastResort(); last != nil && addr == proxyAddr && !s.engine.keyed {
-		addr = last.addr()
-	}
 	s.calls.Go(func() { s.probe(addr) })
-}
-
-// lastResort returns a server that has withdrawn, if no other kind runs. The proxy counts as being on its machine, and
-// so passes queries on to it.
-func (s *schedule) lastResort() (last *machine) {
-	for _, m := range s.machines {
-		var withdrawn bool
-		s.oracle.locked(func() { withdrawn = s.oracle.withdrawn(&interval{begin: time.Now(), addr: m.addr()}) })
-		switch {
-		case down(m):
-		case withdrawn:
-			last = m
-		case !m.server.stopping:
-			return nil
-		}
-	}
-	return last
 }
 
 func (w *world) probe(addr string) {

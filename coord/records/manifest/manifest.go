@@ -33,6 +33,9 @@ type Manifest struct {
 	// Uncommitted is set while the model may have data that are neither in a journal nor demanded by the low-water mark. The
 	// master of the next MIX then makes a commit.
 	Uncommitted bool `json:"uncommitted,omitempty"`
+	// LastCommit has only the marker of the epoch's latest commit. Unlike the low-water mark, it does not rise with checkpoints, so
+	// it tells a model that has missed a call for all servers from one that only lacks recent examples.
+	LastCommit changes.VersionVector `json:"last_commit,omitempty"`
 	// LossAccepted is when an operator last lowered the low-water mark, in Unix microseconds.
 	LossAccepted uint64 `json:"loss_accepted,omitempty"`
 
@@ -124,6 +127,9 @@ func (m Manifest) Dormant(registered Servers) bool {
 // Admit adds a server to the roster. It drops members without a disk whose session has ended.
 func (m Manifest) Admit(s Server, registered Servers) Manifest {
 	m = m.keep(func(id string, x Member) bool { return x.Disk || registered.Has(id) })
+	if len(m.Roster) == 0 { // no server is left whose model has the marker
+		m.LastCommit = nil
+	}
 	m.Roster[s.ID] = s.Member()
 	m.Volatile = m.Volatile && !s.Disk
 	return m.withMachine(s)
@@ -141,6 +147,7 @@ func (m Manifest) AcceptLoss(registered Servers, now time.Time) Manifest {
 	}
 	m = m.running(registered)
 	m.LowWaterMark, m.Volatile, m.Uncommitted, m.LossAccepted = nil, false, true, later(m.LossAccepted, now)
+	m.LastCommit = nil
 	return m
 }
 
@@ -151,6 +158,7 @@ func (m Manifest) Begin(e Epoch, onDisk bool, registered Servers, now time.Time)
 	m = m.running(registered)
 	e.Number = later(m.Epoch.Number, now)
 	m.Epoch, m.LowWaterMark, m.Volatile, m.Uncommitted = e, nil, false, e.Parts
+	m.LastCommit = nil
 	if e.Marker != 0 {
 		m.LowWaterMark, m.Volatile = changes.VersionVector{e.Marker: 1}, !onDisk && !m.OnDisk()
 	}

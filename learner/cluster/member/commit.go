@@ -30,9 +30,10 @@ const commitPause = 5 * time.Second
 // caller must hold the master lock.
 func (c *committer) commit(ctx context.Context, leave bool) error {
 	c.markers++
+	marker := changes.VersionVector{c.incarnation: c.markers}
 	var calls []engine.Change
 	r, err := c.Mix(ctx, func(r Round) []engine.Change {
-		r.Result.Changes, calls = r.Result.Changes.Union(changes.VersionVector{c.incarnation: c.markers}), c.passengers(r)
+		r.Result.Changes, calls = r.Result.Changes.Union(marker), c.passengers(r)
 		return calls
 	})
 	if err != nil {
@@ -45,7 +46,9 @@ func (c *committer) commit(ctx context.Context, leave bool) error {
 	if err != nil {
 		return err
 	}
-	commit := membership.Commit{Manifest: r.record.Manifest, Master: c.Member.Server(), From: r.From, Result: r.Result.Changes, Leave: leave}
+	commit := membership.Commit{
+		Manifest: r.record.Manifest, Master: c.Member.Server(), From: r.From, Result: r.Result.Changes, Marker: marker, Leave: leave,
+	}
 	members, err := commit.Members(registered)
 	if err == nil {
 		err = c.receipts(ctx, members, r.Result.ModelVersion)

@@ -14,9 +14,9 @@ import (
 // fenceLimit is how long a call waits for the manifest, and how long calls skip reading it after a failed read.
 const fenceLimit = time.Second
 
-// Fence keeps a server that has withdrawn from serving a model which its cluster has replaced since.
+// Fence keeps a server that has withdrawn from serving a model which its cluster has replaced since, or changed by a commit.
 //
-// No clear or load waits for such a server. So the server reads the manifest after each call has arrived, and calls that
+// No clear, load or commit waits for such a server. So the server reads the manifest after each call has arrived, and calls that
 // arrive together share a read. It neither caches nor follows that manifest, because its disk may hang.
 type Fence struct {
 	n *base
@@ -73,7 +73,7 @@ func (f *Fence) read() {
 }
 
 // Needless reports whether Check can be skipped, because the server has read the manifest in its current session. Every later
-// clear or load then waits for this server.
+// clear, load or commit then waits for this server.
 func (f *Fence) Needless() bool {
 	session := f.n.coordinator.Session()
 	return session.Valid && f.n.Status.State().Confirmed == session.ID

@@ -137,6 +137,8 @@ func Fenced(now manifest.Manifest, self manifest.Server, own changes.ModelVersio
 	switch {
 	case now.Epoch.Number > own.Epoch:
 		return ErrReplaced
+	case own.Lacks(now.LastCommit) > 0:
+		return ErrMissedCommit
 	case update && self.Disk && !now.Has(self.ID): // the cluster no longer waits for what its disk has
 		return ErrForgotten
 	}
@@ -158,7 +160,8 @@ type Commit struct {
 	Master   manifest.Server
 	From     []coord.Identity // the servers whose diffs are in the result
 	Result   changes.VersionVector
-	Leave    bool // the master removes itself from the roster
+	Marker   changes.VersionVector // the change that the commit adds to the result
+	Leave    bool                  // the master removes itself from the roster
 	// Redundant is set if the result carries no calls, and the low-water mark already demands all updates of the master. Leaving
 	// then need not raise the mark, which would make the disks of servers that left earlier useless.
 	Redundant bool
@@ -181,6 +184,7 @@ func (c Commit) Members(registered manifest.Servers) (members manifest.Servers, 
 // Confirmed returns the manifest after the members have confirmed the result.
 func (c Commit) Confirmed(members manifest.Servers) (manifest.Manifest, error) {
 	next, self := c.Manifest, c.Master
+	next.LastCommit = c.Marker
 	onDisk := slices.ContainsFunc(members, func(s manifest.Server) bool { return s.Disk && (!c.Leave || s.ID != self.ID) })
 	if onDisk && (!c.Leave || next.Uncommitted || !c.Redundant) {
 		next = next.Raise(next.Epoch.Number, c.Result)

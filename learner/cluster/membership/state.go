@@ -40,6 +40,7 @@ var (
 	ErrOwner        = errors.New("it has been given keys again")
 	ErrRemoved      = errors.New("it was removed before it could share everything")
 	ErrReplaced     = errors.New("its model was cleared or replaced meanwhile")
+	ErrMissedCommit = errors.New("it has missed a change that all servers must have")
 	ErrForgotten    = errors.New("the cluster has removed it meanwhile, so it accepts no updates")
 
 	errNotAdmitted = errors.New("it is being added to the cluster's roster")
