@@ -127,20 +127,14 @@ func TestEnoughAnswers(t *testing.T) {
 	}
 }
 
-// During an upgrade, servers of release 1.8.0 send pages that end before the server's id.
-func TestPagesWithAndWithoutTheServersID(t *testing.T) {
+func TestPagesHaveTheServersID(t *testing.T) {
 	sent := page{end: cursor{7, 1}, records: []record{{name: "a", live: true, changed: 1}}, server: "s1"}
-	withID := sent.append(nil)
-	withoutID := bytes.TrimSuffix(withID, mpack.AppendRaw(nil, []byte("s1")))
-
-	for want, encoded := range map[string][]byte{"s1": withID, "": withoutID} {
-		got, err := fetchPage(cursor{}, func(...[]byte) ([]byte, error) { return mpack.AppendRaw(nil, encoded), nil })
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got.server != want || got.end != sent.end || len(got.records) != 1 {
-			t.Errorf("got %+v, want one record from the server %q", got, want)
-		}
+	got, err := fetchPage(cursor{}, func(...[]byte) ([]byte, error) { return mpack.AppendRaw(nil, sent.append(nil)), nil })
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got.server != sent.server || got.end != sent.end || len(got.records) != 1 {
+		t.Errorf("got %+v, want %+v", got, sent)
 	}
 }
 

@@ -195,14 +195,6 @@ func (p *page) append(b []byte) []byte {
 func readPage(d *mpack.Decoder) page {
 	d.ArrayOf(4)
 	p := page{end: cursor{d.Uint64(), d.Uint64()}, more: d.Bool(), records: readRecords(d)}
-	p.server = mpack.Read(d, readOptionalString)
+	p.server = d.String()
 	return p
-}
-
-// readOptionalString returns "" at the end of the input.
-func readOptionalString(r *mpack.Reader) (string, error) {
-	if r.Len() == 0 {
-		return "", nil
-	}
-	return r.String()
 }
