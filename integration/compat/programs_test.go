@@ -54,12 +54,14 @@ type stage struct {
 var stages = map[string]func(t *testing.T) stage{
 	"README.md":                   serveTickets,
 	"docs/go.md":                  serveClassifier,
+	"docs/guides/forecast.md":     serveNothing,
+	"docs/guides/fraud.md":        servePayments,
 	"docs/python.md":              serveClassifier,
 	"docs/start/ticket-router.md": startTicketCluster,
 }
 
 // The ports on the pages.
-const serverPort, gatewayPort = 9199, 9197
+const serverPort, gatewayPort, guidePort = 9199, 9197, 9300
 
 func (p program) serve(t *testing.T, model string) stage {
 	port := porttest.Reserve(t, 1)
@@ -77,6 +79,22 @@ func learnTickets(t *testing.T) program {
 }
 
 func serveTickets(t *testing.T) stage { return learnTickets(t).serve(t, "tickets.jubatus") }
+
+func serveNothing(t *testing.T) stage { return stage{current(t), portMap{}} }
+
+// servePayments serves a model with the guide's configuration, which has learned the output of the guide's first program.
+func servePayments(t *testing.T) stage {
+	p, page := current(t), releasedPage(t, "docs/guides/fraud.md")
+	payments, err := execute(p.home, nil, "python3", "-c", listings(page, "python")[0].text)
+	check(t, err)
+	writeFile(t, []byte(payments), p.home, "payments.csv")
+	writeFile(t, []byte(listings(page, "json")[0].text), p.home, "payments.json")
+	p.run(t, "learn", "payments.csv", "--label", "outcome", "--config", "payments.json")
+
+	s := p.serve(t, "payments.jubatus")
+	s.ports[guidePort] = s.ports[serverPort]
+	return s
+}
 
 func startTicketCluster(t *testing.T) stage {
 	p := learnTickets(t)
@@ -254,7 +272,7 @@ func TestDocumentedPython(t *testing.T) {
 		}
 		return python(s, text)
 	})
-	found.expectPrograms(t, 6)
+	found.expectPrograms(t, 9)
 
 	page := releasedPage(t, "docs/python.md")
 	names := captures("[`(](jubatus\\.[A-Za-z_]+)[`()]", page)
