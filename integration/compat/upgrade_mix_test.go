@@ -86,7 +86,7 @@ func (c *mixedCluster) join(p program, peers ...*process) *process {
 }
 
 // mixRounds is how often a region is trained and mixed. A single MIX dilutes what only one server has learned.
-const mixRounds = 2
+const mixRounds = 3
 
 // learn sends a new region to each server, and makes the first the master of MIX. Then all must know all regions.
 func (c *mixedCluster) learn(servers ...*process) {
