@@ -140,8 +140,8 @@ func TestPythonGolden(t *testing.T) {
 			client := converse(t, s.Type)
 			for _, path := range goldentest.Glob(t, harness.GoldenDir+"/"+s.Type+"-*.json") {
 				recorded := goldentest.Read(t, path)
-				if race.Enabled && !strings.HasSuffix(recorded.Name, "-default") {
-					continue // the server's part is tested with the detector elsewhere
+				if !need.Thorough() && !strings.HasSuffix(recorded.Name, "-default") {
+					continue // the engines' own tests always replay all recordings
 				}
 				recorded.Calls = recorded.Comparable()
 				server := harness.Serve(t, "juba"+s.Type, string(recorded.Config))

@@ -197,6 +197,9 @@ func TestServersAreReplaced(t *testing.T) {
 	t.Parallel()
 	for _, e := range markingEngines() {
 		t.Run(e.typ, func(t *testing.T) {
+			if e.typ != "recommender" && e.typ != "classifier" { // one whose rows have owners, and one that mixes
+				need.Further(t)
+			}
 			t.Parallel()
 			f := newFleet(t, e.typ, e.config)
 			load := startMarking(t, f, e)

@@ -25,8 +25,16 @@ func TestRestartsLoseNothing(t *testing.T) {
 	}
 
 	for _, backend := range []string{"zookeeper", "etcd"} {
-		t.Run(backend, func(t *testing.T) { testRestarts(t, backend, now, now) })
-		t.Run(backend+" from the release", func(t *testing.T) { testRestarts(t, backend, latest.program(t), now) })
+		t.Run(backend, func(t *testing.T) {
+			need.Further(t)
+			testRestarts(t, backend, now, now)
+		})
+		t.Run(backend+" from the release", func(t *testing.T) { // whose second restart is from the present program
+			if backend == "zookeeper" {
+				need.Further(t)
+			}
+			testRestarts(t, backend, latest.program(t), now)
+		})
 	}
 }
 

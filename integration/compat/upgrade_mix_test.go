@@ -5,6 +5,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/integration/testkit/need"
 	"github.com/jubatus/jubatus-go/integration/testkit/porttest"
 )
 
@@ -21,6 +22,10 @@ func TestRollingUpgradeMixes(t *testing.T) {
 		} {
 			s := sample{engine, name, config}
 			t.Run(engine+"/"+name, func(t *testing.T) {
+				if engine != "regression" || name != "network" { // which has a linear part, too
+					need.Further(t)
+				}
+
 				want := mixReleases(t, s, old, old)
 				if worst := slices.Max(want); !(worst <= learnedError[engine]) {
 					t.Fatalf("the release has not learned a region: its error is %.3f", worst)

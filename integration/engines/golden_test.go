@@ -16,7 +16,7 @@ import (
 func TestGolden(t *testing.T) {
 	t.Parallel()
 	// The engines' own tests always replay all recordings, without starting a process for each.
-	onlyDefaults := race.Enabled || !need.Exhaustive()
+	onlyDefaults := race.Enabled || !need.Thorough()
 
 	for _, path := range goldentest.Glob(t, harness.GoldenDir+"/*-*.json") {
 		if strings.HasPrefix(filepath.Base(path), "vectors-") {

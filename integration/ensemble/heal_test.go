@@ -17,12 +17,16 @@ import (
 // A slot whose data is lost or damaged, or whose disk is full, heals by itself.
 func TestHealing(t *testing.T) {
 	need.System(t)
-	heal(t)
+	if need.Thorough() {
+		heal(t, damages)
+	} else {
+		heal(t, damages[:1])
+	}
 }
 
-func BenchmarkGoalHealing(b *testing.B) { heal(b) }
+func BenchmarkGoalHealing(b *testing.B) { heal(b, damages) }
 
-func heal(t testing.TB) {
+func heal(t testing.TB, damages []damage) {
 	onSite(t, 3, func(x *site) {
 		x.scenario("deleted", func(t testing.TB) { x.deleted(t, x.Machines[1]) })
 		x.scenario("full disk", func(t testing.TB) { x.fullDisk(t, x.Machines[2]) })

@@ -77,7 +77,9 @@ func TestCommandsDuringFaults(t *testing.T) {
 	need.System(t)
 	withOperator(t, func(o *operator) {
 		o.play(commandRound{name: "data", before: []command{save}, during: []command{save, backUp}, after: []command{load}}, closedPorts)
-		o.play(commandRound{name: "ends", during: []command{update}, removes: true}, hungDisk)
+		if need.Thorough() {
+			o.play(commandRound{name: "ends", during: []command{update}, removes: true}, hungDisk)
+		}
 	})
 }
 

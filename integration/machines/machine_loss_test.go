@@ -32,9 +32,10 @@ type survivors struct {
 	classifier   goclient.Classifier
 }
 
-// Python and Go clients use three models while each machine in turn is killed, frozen or cut off, first
+// Python and Go clients use three models while each machine in turn is killed, cut off or frozen, first
 // with three servers and then with six. Finally, a machine loses its disk. No query fails, every acknowledged
-// row stays readable, and no update counts twice. In "task torture", each machine has each fault.
+// row stays readable, and no update counts twice. Unless the run is thorough, each number of servers meets only one
+// fault. In "task torture", each machine has each fault.
 func TestAnyMachineCanFail(t *testing.T) {
 	need.System(t)
 	need.Shell(t)
@@ -47,7 +48,7 @@ func TestAnyMachineCanFail(t *testing.T) {
 	stop := s.runApplications()
 	defer stop()
 
-	faults := []func(*harness.Machine) (repair func()){s.powerOff, s.freeze, s.cutOff}
+	faults := []func(*harness.Machine) (repair func()){s.powerOff, s.cutOff, s.freeze}
 	for round, servers := range []string{"3", "6"} {
 		for _, typ := range survivorTypes {
 			s.machines[0].Run(t, "jubatus", "model", "scale", typ, servers)
@@ -55,6 +56,9 @@ func TestAnyMachineCanFail(t *testing.T) {
 		s.awaitRedundancy()
 
 		for i, fault := range faults {
+			if i != round && !need.Thorough() {
+				continue
+			}
 			for j, m := range s.machines {
 				if j == (i+round)%len(s.machines) || need.Torturing() {
 					s.survive(m, fault)

@@ -1,7 +1,6 @@
 package harness
 
 import (
-	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -42,7 +41,6 @@ func OwnNetwork(t testing.TB) bool {
 		pattern = append(pattern, "^"+name+"$")
 	}
 	args := append(isolate[1:], os.Args[0], "-test.run="+strings.Join(pattern, "/"), "-test.v")
-	args = append(args, "-test.skip="+flag.Lookup("test.skip").Value.String())
 	if goal.Measuring(t) {
 		args = append(isolate[1:], os.Args[0], "-test.run=^$", "-test.bench="+strings.Join(pattern, "/"), "-test.benchtime=1x")
 	}
