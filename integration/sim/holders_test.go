@@ -8,8 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/coord/records/manifest"
 	"github.com/jubatus/jubatus-go/integration/testkit/coordtest"
 	"github.com/jubatus/jubatus-go/integration/testkit/disktest"
 	"github.com/jubatus/jubatus-go/learner"
@@ -195,26 +193,6 @@ func TestAServerAndItsHolderSendTheSameChanges(t *testing.T) {
 			})
 		})
 	}
-}
-
-func TestNothingIsBorrowedBesideAnEarlierRelease(t *testing.T) {
-	withHolder(t, "abc", func(t *testing.T, s *schedule) {
-		last := s.machines[2]
-		s.trainFirst("held")
-		s.loseHost("a")
-
-		earlier := coord.NodePath(s.engine.typ, name, coord.Identity{Host: "127.0.0.1", Port: proxyPort + 9})
-		presence := coord.NewPresence(s.admin, s.logger("earlier", &s.log))
-		defer presence.Close(t.Context())
-		check(t, presence.Add(t.Context(), earlier, manifest.Server{ID: "EARLIER", Disk: true, Machine: "d"}.Entry()))
-		s.wantLabels(last)
-		if s.status(last)["single_copy"] == "" {
-			t.Error("the status does not say that there is only one copy")
-		}
-
-		check(t, presence.Remove(t.Context(), earlier))
-		s.wantLabels(last, "held")
-	})
 }
 
 // A consumer that asks where to continue must hear of the records whose server is lost, before any MIX has them.
