@@ -196,6 +196,10 @@ func TestUpOptions(t *testing.T) {
 			_, status := s.Request("/v1/mail/get_status", "")
 			return strings.Contains(status, `"sync":"`+sync+`"`)
 		})
+		poll.Until(t, "the server is ready", func() bool { // it has a status while it is still starting
+			code, _ := s.Request("/v1/mail/get_labels", "")
+			return code == 200
+		})
 	}
 	restart("second", "--plain", "127.0.0.1=read")
 	if out := s.Out.String(); strings.Count(out, "warning: the previous start had --") != 2 || strings.Count(out, "continues from") != 2 {
