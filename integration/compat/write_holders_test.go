@@ -101,15 +101,29 @@ func (w writer) mirrors(t *testing.T, dir string) {
 	w.expectMirroredPredictions(t, copyDir(t, dir))
 }
 
+// startTwoOwners starts two servers of stat and their proxy, and waits until both servers own each key.
+func (e *ensemble) startTwoOwners(t *testing.T) (servers []*process, proxy *process) {
+	servers = e.startOnTwoMachines(t, statOfKeys, storedServer)
+	proxy = e.proxy(t, "stat").ready(t)
+	awaitServerCount(t, proxy, len(servers))
+	e.awaitTwoOwners(t, clusterName)
+	return servers, proxy
+}
+
+// keepTwoOwners ends these processes and keeps their data. The first server is killed, so that it writes no checkpoint.
+func (e *ensemble) keepTwoOwners(t *testing.T, dir string, servers []*process, proxy *process) {
+	servers[0].stop(t, syscall.SIGKILL)
+	servers[1].stop(t, syscall.SIGTERM)
+	proxy.stop(t, syscall.SIGTERM)
+	e.keepCrashed(t, dir, "stat")
+}
+
 // owners writes the two owners of stat's keys, each of which has missed updates. The first has its own in the journal, and
 // the second in a checkpoint.
 func (w writer) owners(t *testing.T, dir string) {
 	t.Run("crash", func(t *testing.T) {
 		e := w.found(t, t.TempDir())
-		servers := e.startOnTwoMachines(t, statOfKeys, storedServer)
-		proxy := e.proxy(t, "stat").ready(t)
-		awaitServerCount(t, proxy, len(servers))
-		e.awaitTwoOwners(t, clusterName)
+		servers, proxy := e.startTwoOwners(t)
 
 		push := func(to *process, key string, value float64) {
 			call[bool](t, dial(t, to.addr), "push", clusterName, key, value)
@@ -129,10 +143,7 @@ func (w writer) owners(t *testing.T, dir string) {
 		call[bool](t, dial(t, servers[1].addr), "remove_key", clusterName, "removed")
 		record(t, filepath.Join(dir, replayedDir), sumsOfKeys(t, ""), func(t *testing.T) caller { return dial(t, servers[0].addr) })
 
-		servers[0].stop(t, syscall.SIGKILL)
-		servers[1].stop(t, syscall.SIGTERM)
-		proxy.stop(t, syscall.SIGTERM)
-		e.keepCrashed(t, dir, "stat")
+		e.keepTwoOwners(t, dir, servers, proxy)
 
 		first := e.stateOf(t, storedServer)
 		journals := glob(t, first, "journal-*")
@@ -149,16 +160,10 @@ func (w writer) owners(t *testing.T, dir string) {
 func (w writer) tags(t *testing.T, dir string) {
 	t.Run("crash", func(t *testing.T) {
 		e := w.found(t, t.TempDir())
-		servers := e.startOnTwoMachines(t, statOfKeys, storedServer)
-		proxy := e.proxy(t, "stat").ready(t)
-		awaitServerCount(t, proxy, len(servers))
-		e.awaitTwoOwners(t, clusterName)
+		servers, proxy := e.startTwoOwners(t)
 		call[bool](t, dial(t, proxy.addr), "push", clusterName, "shared", 1.5)
 
-		servers[0].stop(t, syscall.SIGKILL)
-		servers[1].stop(t, syscall.SIGTERM)
-		proxy.stop(t, syscall.SIGTERM)
-		e.keepCrashed(t, dir, "stat")
+		e.keepTwoOwners(t, dir, servers, proxy)
 	})
 	w.expectOneValue(t, copyDir(t, dir))
 }
