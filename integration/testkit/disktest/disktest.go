@@ -1,4 +1,4 @@
-// Package disktest simulates full disks, hung disks and power failures for the files of a state directory.
+// Package disktest simulates full disks, hung disks, failed syncs and power failures for the files of a state directory.
 package disktest
 
 import (

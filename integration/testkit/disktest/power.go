@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io"
 	"io/fs"
+	"maps"
 	"math"
 	"os"
 	"path/filepath"
@@ -21,8 +22,10 @@ type Volatile struct {
 	t    testing.TB
 	root string
 
-	mu     sync.Mutex
-	synced map[uint64][]byte // by inode, so that a file may be renamed or linked
+	mu        sync.Mutex
+	synced    map[uint64][]byte         // by inode, so that a file may be renamed or linked
+	abandoned map[uint64]map[int64]byte // by inode and offset, what failed syncs have left only in the cache
+	failing   string                    // the prefix of the paths whose syncs fail, or empty
 }
 
 // watched is the set of all Volatile folders.
@@ -30,10 +33,10 @@ var watched sync.Map
 
 // Watch records what is synced in a folder, until the test ends.
 func Watch(t testing.TB, root string) *Volatile {
-	hook := recordSync
-	files.Syncing.Store(&hook)
+	files.Syncing.Store(new(recordSync))
+	files.Rewritten.Store(new(recordRewrite))
 
-	v := &Volatile{t: t, root: root + string(filepath.Separator), synced: map[uint64][]byte{}}
+	v := &Volatile{t: t, root: root + string(filepath.Separator), synced: map[uint64][]byte{}, abandoned: map[uint64]map[int64]byte{}}
 	watched.Store(v, nil)
 	t.Cleanup(func() { watched.Delete(v) })
 	return v
@@ -42,6 +45,7 @@ func Watch(t testing.TB, root string) *Volatile {
 // CutPower reverts all files below dir to the content of their last sync. Files that were never synced become empty.
 func (v *Volatile) CutPower(dir string) {
 	v.eachFile(dir, func(path string, inode uint64) error {
+		delete(v.abandoned, inode)
 		return os.WriteFile(path, v.synced[inode], files.Private)
 	})
 }
@@ -58,6 +62,7 @@ func (v *Volatile) Copy(from, to string) {
 			return err
 		}
 		v.synced[inodeOf(copied)] = v.synced[inode]
+		v.abandoned[inodeOf(copied)] = maps.Clone(v.abandoned[inode])
 		return nil
 	})
 }
@@ -78,28 +83,42 @@ func (v *Volatile) eachFile(dir string, visit func(path string, inode uint64) er
 	}
 }
 
-func recordSync(f *os.File) {
+// watching returns the folders that contain a file.
+func watching(f *os.File) (folders []*Volatile) {
 	for key := range watched.Range {
 		if v := key.(*Volatile); strings.HasPrefix(f.Name(), v.root) {
-			v.record(f)
+			folders = append(folders, v)
 		}
 	}
+	return folders
+}
+
+// recordSync is the hook files.Syncing.
+func recordSync(f *os.File) (err error) {
+	for _, v := range watching(f) {
+		err = errors.Join(err, v.record(f))
+	}
+	return err
 }
 
 // record saves the synced content of f. It ignores a file that cannot be read because it was closed or deleted.
-func (v *Volatile) record(f *os.File) {
+func (v *Volatile) record(f *os.File) error {
 	info, err := f.Stat()
 	if err != nil {
-		return
+		return nil
 	}
 	content, err := contentOf(f)
 	if err != nil {
-		return
+		return nil
 	}
 
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	v.synced[inodeOf(info)] = content
+	if v.fails(f) {
+		return v.abandon(f, inodeOf(info), content)
+	}
+	v.store(inodeOf(info), content)
+	return nil
 }
 
 // contentOf reads a file that either has no name or is only open for writing.

@@ -46,3 +46,39 @@ func TestOnlySyncedContentSurvives(t *testing.T) {
 		}
 	}
 }
+
+func TestFailedSyncLeavesAHole(t *testing.T) {
+	dir := t.TempDir()
+	disks := Watch(t, dir)
+	f, err := os.Create(filepath.Join(dir, "log"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer f.Close()
+	write := func(text string) error {
+		_, err := f.WriteString(text)
+		return errors.Join(err, files.Sync(f))
+	}
+	expect := func(want string) {
+		t.Helper()
+		if got, err := os.ReadFile(f.Name()); err != nil || string(got) != want {
+			t.Errorf("the file has %q, %v, want %q", got, err, want)
+		}
+	}
+
+	if err := write("a"); err != nil {
+		t.Fatal(err)
+	}
+	repair := disks.FailSyncs(dir)
+	if write("bc") == nil {
+		t.Error("the sync has succeeded")
+	}
+	repair()
+	if err := errors.Join(files.Rewrite(f, 2, 3), write("d")); err != nil {
+		t.Fatal(err)
+	}
+
+	expect("abcd")
+	disks.Remount(dir)
+	expect("a\x00cd")
+}
