@@ -69,6 +69,7 @@ func (s *Store) load() error {
 	}
 	defer v.Close()
 
+	earlier := s.index
 	s.index = nil
 	end, err := journal.Read(s.dir, max(v.First(), 1), func(number uint64, content []byte, _ journal.Progress) error {
 		if v.Begins(number) {
@@ -81,7 +82,7 @@ func (s *Store) load() error {
 		return err
 	})
 	if err != nil {
-		s.index = nil
+		s.index = earlier // the acknowledged copies can still be borrowed
 		return err
 	}
 
@@ -108,10 +109,10 @@ func (s *Store) Arrived() <-chan struct{} { return s.arrived }
 //
 // model returns the version of the holder's model. It is only called if the batch continues no stored copy.
 func (s *Store) Hold(b Batch, model func() (changes.ModelVersion, error)) (has uint64, err error) {
-	s.mu.Lock()
-	continued := b.After == 0 || s.index.continuedBy(b)
-	s.mu.Unlock()
-
+	continued, err := s.continuedBy(b)
+	if err != nil {
+		return 0, fmt.Errorf("store the copies of updates: %w", err)
+	}
 	if !continued {
 		own, err := model()
 		if err != nil {
@@ -136,20 +137,36 @@ func (s *Store) Hold(b Batch, model func() (changes.ModelVersion, error)) (has u
 	return b.Last, nil
 }
 
-// append adds a batch to the log, which it returns.
-func (s *Store) append(b Batch) (*journal.Log, error) {
+// continuedBy reports whether a batch is the first of its incarnation, or continues a stored copy.
+func (s *Store) continuedBy(b Batch) (bool, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if err := s.openLog(); err != nil {
+		return false, err
+	}
+	return b.After == 0 || s.index.continuedBy(b), nil
+}
 
-	// After a failed sync, only reading the files again shows what they have.
+// openLog opens the log if there is none yet, or if a sync has failed. The index may then have batches that are not on disk.
+// Loading stores those that can still be read, and forgets the others.
+func (s *Store) openLog() error {
 	if s.log != nil && s.log.Err() != nil && s.log.Broken() {
 		s.log.Close() //nolint:errcheck // it repeats the error of the sync
 		s.log = nil
 	}
 	if s.log == nil {
-		if err := s.load(); err != nil {
-			return nil, err
-		}
+		return s.load()
+	}
+	return nil
+}
+
+// append adds a batch to the log, which it returns.
+func (s *Store) append(b Batch) (*journal.Log, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	if err := s.openLog(); err != nil {
+		return nil, err
 	}
 	if err := s.log.Err(); err != nil {
 		return nil, err

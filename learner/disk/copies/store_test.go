@@ -173,3 +173,41 @@ func FuzzReadBatch(f *testing.F) {
 		}
 	})
 }
+
+// holderAfterFailedSync returns a holder that has stored the update 1, and has failed twice to sync the update 2.
+func holderAfterFailedSync(t *testing.T) (h *holder, disks *disktest.Volatile) {
+	dir := t.TempDir()
+	disks = disktest.Watch(t, dir)
+	h = &holder{NewStore(dir, journal.Always, func(Origin, []byte) {}), t, modelWith(0)}
+	h.hold(batchOf(0, 1), 1)
+
+	defer disks.FailSyncs(dir)()
+	for range 2 {
+		if _, err := h.Hold(batchOf(1, 2), h.version); err == nil {
+			t.Error("a copy is acknowledged although its sync has failed")
+		}
+	}
+	if h.Reach(modelWith(0))[run] < 1 {
+		t.Error("the acknowledged copy is forgotten while the disk fails")
+	}
+	return h, disks
+}
+
+func TestCopiesAfterFailedSyncSurviveAPowerFailure(t *testing.T) {
+	h, disks := holderAfterFailedSync(t)
+	h.hold(batchOf(1, 2, 3), 3)
+	succeed(t, h.Close())
+
+	disks.CutPower(h.dir)
+	openHolder(t, filepath.Dir(h.dir)).expect(modelWith(0), "[1 2 3]")
+}
+
+// The kernel has dropped the batch that it could not write, so no later batch continues it.
+func TestLostBatchIsRequestedAgain(t *testing.T) {
+	h, disks := holderAfterFailedSync(t)
+	disks.Remount(h.dir)
+	h.hold(batchOf(2, 3), 1)
+	h.hold(batchOf(1, 2, 3), 3)
+	h.expect(modelWith(0), "[1 2 3]")
+	succeed(t, h.Close())
+}

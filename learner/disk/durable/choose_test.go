@@ -4,6 +4,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/jubatus/jubatus-go/integration/testkit/disktest"
 )
 
 // A server continues with the free default directory that its cluster needs most, and never with one of another cluster.
@@ -43,6 +45,17 @@ func TestChoiceOfADefaultDirectory(t *testing.T) {
 		if s.notes.text != test.want {
 			t.Errorf("%s: the server has the model %q, want %q", name, s.notes.text, test.want)
 		}
+	}
+}
+
+func TestFailedSyncLeavesNoClusterID(t *testing.T) {
+	d := stateDirectory{Options: &Options{Dir: t.TempDir(), Default: true, ID: "cluster"}}
+	disktest.Watch(t, d.Dir).FailSyncs(d.Dir)
+	if d.createAndLock() == nil {
+		t.Fatal("the sync has succeeded")
+	}
+	if id := readClusterID(d.Dir); id != "" {
+		t.Errorf("the next start would take the id %q for stored", id)
 	}
 }
 

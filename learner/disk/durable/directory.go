@@ -64,7 +64,8 @@ func (d *stateDirectory) createAndLock() (err error) {
 			err = files.Sync(d.lock)
 		}
 		if err != nil {
-			return errors.Join(fmt.Errorf("lock the state directory: %w", err), d.lock.Close())
+			// After a failed sync, the next start would read the id from the cache, and never store it.
+			return errors.Join(fmt.Errorf("lock the state directory: %w", err), d.lock.Truncate(0), d.lock.Close())
 		}
 	}
 	return nil

@@ -229,3 +229,42 @@ func TestSecondIsBounded(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// stopAfterFailedSync leaves a journal with an acknowledged record, and one whose sync has failed. The disk then works again.
+func stopAfterFailedSync(t *testing.T) (dir string, disks *disktest.Volatile) {
+	dir = t.TempDir()
+	disks = disktest.Watch(t, dir)
+	l, err := Open(dir, 1, Always)
+	succeed(t, err)
+	l.Append([]byte("acknowledged"))
+	succeed(t, l.Commit())
+
+	defer disks.FailSyncs(dir)()
+	l.Append([]byte("failed"))
+	if l.Commit() == nil || l.Close() == nil {
+		t.Error("the failed sync is not reported")
+	}
+	return dir, disks
+}
+
+// The restart finds the failed record in the kernel's cache, so later records must not lie behind a hole.
+func TestRestartAfterFailedSync(t *testing.T) {
+	dir, disks := stopAfterFailedSync(t)
+	_, end, err := contents(t, dir, 1)
+	succeed(t, err)
+	write(t, dir, end.Next, "later")
+
+	disks.CutPower(dir)
+	if got, _, err := contents(t, dir, 1); !slices.Equal(got, []string{"acknowledged", "failed", "later"}) || err != nil {
+		t.Errorf("%q, %v", got, err)
+	}
+}
+
+// The failed record is damaged although the machine has not started again.
+func TestRemountAfterFailedSync(t *testing.T) {
+	dir, disks := stopAfterFailedSync(t)
+	disks.Remount(dir)
+	if got, _, err := contents(t, dir, 1); !slices.Equal(got, []string{"acknowledged"}) || err != nil {
+		t.Errorf("%q, %v", got, err)
+	}
+}

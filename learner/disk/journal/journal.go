@@ -18,8 +18,8 @@
 //
 // Only in the last segment, and after what was synced, records can be incomplete: those that
 // were being written when the process or the machine stopped. If the machine has started again
-// since, any part of them can be missing. Reading removes the first incomplete record and what
-// follows.
+// since, or boot is 0, any part of them can be missing. Reading removes the first incomplete record
+// and what follows.
 package journal
 
 import (

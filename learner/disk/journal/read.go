@@ -159,8 +159,8 @@ func (r *reader) incomplete(reason string) error {
 	return r.damaged(reason)
 }
 
-// wrong is like incomplete for a record with a wrong checksum. Only a crash of the machine can leave such a record, not a crash
-// of the process.
+// wrong is like incomplete for a record with a wrong checksum. A crash of the process cannot leave such a record. So
+// without a reboot it is damage, unless the header has no boot id.
 func (r *reader) wrong(reason string) error {
 	if boot := r.header.boot; boot != 0 && boot == currentBoot() {
 		return r.damaged(reason)

@@ -144,7 +144,7 @@ func (v *View) Begins(number uint64) bool {
 }
 
 // settle removes incomplete records from the end of the last segment, and syncs it. Its writer may have been killed before a
-// sync, and later segments must not survive a power failure that loses this one's end.
+// sync, or that sync may have failed, and later segments must not survive a power failure that loses this one's end.
 func (v *View) settle(incomplete int64) error {
 	if len(v.segments) == 0 {
 		return nil
@@ -154,12 +154,39 @@ func (v *View) settle(incomplete int64) error {
 	if err != nil {
 		return fmt.Errorf("end the journal: %w", err)
 	}
+	size := last.size - incomplete
 	if incomplete > 0 {
-		err = f.Truncate(last.size - incomplete)
+		err = f.Truncate(size)
 	}
-	if err = errors.Join(err, files.Sync(f), f.Close()); err != nil {
+	if err == nil {
+		err = syncTail(f, size)
+	}
+	if err = errors.Join(err, f.Close()); err != nil {
 		return fmt.Errorf("end the journal: %w", err)
 	}
+	return nil
+}
+
+// syncTail stores the part of a segment that its header does not count as synced, even if a failed sync has abandoned it.
+func syncTail(f *os.File, size int64) error {
+	var b [headerSize]byte
+	n, err := f.ReadAt(b[:], 0)
+	if err != nil && !isEnd(err) {
+		return err
+	}
+	h, err := readHeader(b[:n])
+	if hasTail := err == nil && int64(h.synced) < size; !hasTail {
+		return files.Sync(f)
+	}
+
+	if err := files.Rewrite(f, int64(h.synced), size); err != nil {
+		return err
+	}
+	if err := files.Sync(f); err != nil {
+		return err
+	}
+	h.synced = uint64(size)
+	f.WriteAt(h.append(nil), 0) //nolint:errcheck // if it fails, the next reader writes the tail once more
 	return nil
 }
 

@@ -73,8 +73,12 @@ func Open(dir string, next uint64, s Sync) (*Log, error) {
 	var run [8]byte
 	rand.Read(run[:]) //nolint:errcheck // it never fails
 	l := &Log{
-		dir: dir, sync: s, incarnation: binary.LittleEndian.Uint64(run[:]), boot: currentBoot(), start: next, next: next, ending: next,
+		dir: dir, sync: s, incarnation: binary.LittleEndian.Uint64(run[:]), start: next, next: next, ending: next,
 		failed: make(chan struct{}, 1), stop: make(chan struct{}), stopped: make(chan struct{}),
+	}
+	// With Always, a damaged record after the synced part was never acknowledged. A failed sync leaves one without a reboot.
+	if s != Always {
+		l.boot = currentBoot()
 	}
 	l.appended.Store(next)
 	l.committed.Store(next)
