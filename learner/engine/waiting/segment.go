@@ -70,7 +70,10 @@ type segment struct {
 	next        int64 // the position of the first record that pop has not passed
 	first, last int64 // the times of its oldest and its newest record
 	waiting     int   // records that are not taken
-	dirty       bool  // whether the file has changed since it was synced
+
+	dirty     bool // whether the file has changed since it was synced
+	inSync    bool // whether the store's latest sync includes the file
+	abandoned bool // whether a failed sync may have left changes that no further one would store
 
 	// These fields convert the time in a record to the time of its entry; see timeOf.
 	earliest, latest int64
@@ -96,7 +99,7 @@ func (s *segment) load() error {
 	}
 	s.next = s.start + int64(len(magic))
 	s.end = s.next
-	r := bufio.NewReaderSize(s.file, 64<<10)
+	r := bufio.NewReaderSize(io.NewSectionReader(s.file, 0, info.Size()), 64<<10)
 	b, err := r.Peek(len(magic))
 	if string(b) != magic {
 		if err == nil && bytes.HasPrefix(b, []byte(magic[:len(magic)-1])) && b[len(b)-1] != 0 {
@@ -123,6 +126,12 @@ func (s *segment) load() error {
 			s.waiting++
 		}
 	}
+}
+
+// hasHole reports whether loading the file would miss its last records.
+func (s *segment) hasHole() bool {
+	loaded := segment{file: s.file, start: s.start}
+	return loaded.load() != nil || loaded.end < s.end
 }
 
 func ignoreEOF(err error) error {

@@ -56,7 +56,7 @@ func (s *Store) Commit() error {
 
 	s.syncing.Lock()
 	defer s.syncing.Unlock()
-	// After a failure, the system may have dropped what it could not write, and the next sync would succeed without it.
+	// Calls that have waited for a failed sync share its error, too.
 	if failure := s.failure.Load(); failure != earlier {
 		return *failure
 	}
@@ -88,10 +88,54 @@ func (s *Store) sync() error {
 	if err := atOnce(tasks); err != nil {
 		err = fmt.Errorf("the predictions that wait for labels cannot be synced: %w", err)
 		s.failure.Store(&err)
+		s.prepareRetry()
 		return err
 	}
 	s.synced.Store(revision)
 	return nil
+}
+
+// prepareRetry lets the next sync store all that a failed one should have stored.
+func (s *Store) prepareRetry() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, x := range s.shelves() {
+		x.disk.prepareRetry()
+	}
+}
+
+// prepareRetry writes the files of the failed sync again at once, because the kernel may otherwise drop their changes from
+// its cache.
+func (d *disk) prepareRetry() {
+	if d.dir == "" {
+		return
+	}
+	d.touchDirectory()
+	for _, s := range d.segments {
+		if s.inSync {
+			s.abandoned = true
+			d.touch(s)
+			_ = s.rewrite() // the next sync tries again, and reports it
+		}
+	}
+
+	// If the kernel has dropped records already, a restart would find none after them.
+	if d.active != nil && d.active.hasHole() {
+		d.seal()
+	}
+}
+
+// rewrite writes the file of an abandoned segment again. The store is locked.
+func (s *segment) rewrite() error {
+	if !s.abandoned {
+		return nil
+	}
+	err := files.Writable(s.file.Name())
+	if err == nil {
+		err = files.Rewrite(s.file, 0, s.end-s.start)
+	}
+	s.abandoned = err != nil
+	return err
 }
 
 // atOnce runs tasks concurrently, so that a call waits for the disk only once.
@@ -123,9 +167,11 @@ func (d *disk) touchDirectory() {
 func (d *disk) syncTasks() (tasks []func() error) {
 	dir := d.dir
 	for _, s := range d.segments {
+		s.inSync = s.dirty
 		if s.dirty {
 			s.dirty = false
-			tasks = append(tasks, func() error { return syncSegment(s.file, dir) })
+			rewritten := s.rewrite()
+			tasks = append(tasks, func() error { return errors.Join(rewritten, syncSegment(s.file, dir)) })
 		}
 	}
 

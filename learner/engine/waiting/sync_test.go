@@ -156,3 +156,101 @@ func TestAllReplayedLessonsAreRemoved(t *testing.T) {
 	m.must(m.Open(filepath.Join(m.dir, "waiting"), nil))
 	m.wantLessons("c=no")
 }
+
+// failSync lets the sync of a change fail, and repairs the disk.
+func (m *machine) failSync(change func()) {
+	m.Helper()
+	defer m.disks.FailSyncs(m.dir)()
+	change()
+	if m.Sync() == nil {
+		m.Error("the sync has succeeded")
+	}
+}
+
+func TestPredictionsOutlastAFailedSync(t *testing.T) {
+	m := newMachine(t)
+	taken := m.predict("taken")
+	m.must(m.Sync())
+
+	var during string
+	m.failSync(func() {
+		during = m.predict("during")
+		_, err := m.Take(taken)
+		m.must(err)
+	})
+	m.predict("later")
+	m.label(during)
+
+	m.failPower()
+	m.wantLessons("during=yes", "later=no")
+}
+
+// The store has a label whose sync has failed, so the next commit counts it as safe.
+func TestLabelsOutlastAFailedSync(t *testing.T) {
+	m := newMachine(t)
+	failed, later := m.predict("failed"), m.predict("later")
+	m.must(m.Sync())
+
+	m.failSync(func() {
+		_, err := m.Mark(nil, failed, []byte("yes"))
+		m.must(err)
+	})
+	m.must(m.Commit())
+	m.label(later)
+
+	m.failPower()
+	m.wantLessons("failed=yes", "later=yes")
+}
+
+// The kernel can drop what it has failed to write before the store writes it again.
+func TestNoPredictionFollowsAHole(t *testing.T) {
+	m := newMachine(t)
+	m.failSync(func() {
+		m.predict("dropped")
+		_, err := m.disk.active.file.WriteAt(make([]byte, headSize), int64(len(magic)))
+		m.must(err)
+	})
+	m.label(m.predict("later"))
+
+	m.failPower()
+	m.wantLessons("later=yes")
+}
+
+// A file system that copies on write has no room to write a file again while it is full.
+func TestNoSyncSucceedsBeforeTheRewrite(t *testing.T) {
+	m := newMachine(t)
+	id := m.predict("clicked")
+	free := disktest.Fill(m.dir)
+	defer free()
+	m.failSync(func() {})
+	if m.Sync() == nil {
+		t.Error("a sync has succeeded without the prediction")
+	}
+
+	free()
+	m.label(id)
+	m.failPower()
+	m.wantLessons("clicked=yes")
+}
+
+func TestAMirrorOutlastsAFailedSync(t *testing.T) {
+	p := newPair(t)
+	p.begin()
+	during := p.owner.predict("during")
+	changes, _, err := p.owner.NextChanges()
+	p.owner.must(err)
+
+	repair := p.holder.disks.FailSyncs(p.holder.dir)
+	if p.holder.Mirrors().Follow("owner", "first", changes) == nil {
+		t.Error("the sync has succeeded")
+	}
+	repair()
+	p.owner.label(during)
+	p.owner.label(p.owner.predict("later"))
+	p.follow()
+
+	p.holder.failPower()
+	p.holder.must(p.holder.OpenMirrors())
+	p.takeOver(true)
+	p.holder.wantLessons("during=yes", "later=yes")
+}
