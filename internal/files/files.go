@@ -249,11 +249,16 @@ func Append(path string, mode os.FileMode) (*os.File, error) {
 	return f, nil
 }
 
-// SyncDir makes changes of a directory's entries durable.
+// SyncDir makes changes of a directory's entries durable. It does nothing on a file system that cannot sync directories, such
+// as a shared folder of VirtualBox.
 func SyncDir(path string) error {
-	d, err := os.Open(path)
+	d, err := os.OpenFile(path, os.O_RDONLY|syscall.O_DIRECTORY, 0)
 	if err != nil {
 		return err
 	}
-	return errors.Join(d.Sync(), d.Close())
+	err = d.Sync()
+	if errors.Is(err, syscall.EINVAL) || errors.Is(err, errors.ErrUnsupported) {
+		err = nil
+	}
+	return errors.Join(err, d.Close())
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"syscall"
 	"testing"
@@ -165,6 +166,15 @@ func TestRemoveRemainsKeepsWhatIsBeingWritten(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := r.Commit(); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestDirectoryThatCannotBeSynced(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("needs the /proc of Linux, which answers a sync with EINVAL")
+	}
+	if err := SyncDir("/proc"); err != nil {
 		t.Error(err)
 	}
 }
