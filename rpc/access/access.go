@@ -150,9 +150,9 @@ func (p *Policy) Deny(what string, need role.Role, from net.Addr, c cert.Caller,
 	case c.Models != "" && need == role.Node:
 		d.Only = c.Models
 	case d.Have == role.None && link.Stranger != nil && p.Certs == nil:
-		d.Hint = fmt.Sprintf("%v. Start the server with --plain %s=ROLE to give every account a role, or with --tls to accept tokens", link.Stranger, localhost)
+		d.Hint = fmt.Sprintf("%v. Start the server with --plain %s=ROLE to give every account a role, or with --tls to accept tokens", link.Stranger, ruleAddress(addr))
 	case d.Have == role.None && link.Stranger != nil:
-		d.Hint = fmt.Sprintf("%v. Send a token, or start the server with --plain %s=ROLE to give every account a role", link.Stranger, localhost)
+		d.Hint = fmt.Sprintf("%v. Send a token, or start the server with --plain %s=ROLE to give every account a role", link.Stranger, ruleAddress(addr))
 	case p.Certs == nil && need == role.Node:
 		d.Hint = fmt.Sprintf("%s is not the address of a registered process (option --plain %s=node accepts it)", addr, addr)
 	case p.Certs == nil, d.Have != role.None:

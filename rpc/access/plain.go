@@ -30,15 +30,16 @@ func (l Link) CarriesTokens(has role.Role) bool {
 
 // Caller returns the caller of a connection without TLS. It may ask the kernel, so call it once for each connection.
 func (s *Settings) Caller(nc net.Conn) (cert.Caller, Link) {
-	from := Addr(nc.RemoteAddr())
+	from, to := Addr(nc.RemoteAddr()), Addr(nc.LocalAddr())
+	onLoopback := from.IsLoopback() || to.IsLoopback() // a caller can choose another source, and masquerading changes it
 	rule, listed := s.ruleFor(from)
 	ruleDecides := listed && rule.Bits() >= loopbackBits
-	if from.IsLoopback() && !ruleDecides && s.VerifyAccount != nil {
+	if onLoopback && !ruleDecides && s.VerifyAccount != nil {
 		if err := s.VerifyAccount(nc); err != nil {
 			return cert.Caller{Role: rule.Role.String()}, Link{Stranger: err}
 		}
 	}
-	return cert.Caller{Role: s.plain(from, Addr(nc.LocalAddr())).String()}, Link{}
+	return cert.Caller{Role: s.plain(from, to).String()}, Link{}
 }
 
 // RefusesLoopback reports whether a value of --plain leaves connections from 127.0.0.1 without a role.
@@ -81,6 +82,14 @@ func (s *Settings) ruleFor(from netip.Addr) (rule Network, listed bool) {
 		}
 	}
 	return rule, listed
+}
+
+// ruleAddress returns the address that --plain must list to give a role to a caller.
+func ruleAddress(from netip.Addr) netip.Addr {
+	if from == netip.IPv6Loopback() {
+		return localhost
+	}
+	return from
 }
 
 // Network is a range of addresses whose connections without TLS have a role.

@@ -3,9 +3,11 @@ package access
 import (
 	"errors"
 	"net"
+	"strings"
 	"testing"
 
 	"github.com/jubatus/jubatus-go/rpc/access/cert"
+	"github.com/jubatus/jubatus-go/rpc/access/role"
 )
 
 var errStranger = errors.New("it comes from a stranger")
@@ -14,10 +16,17 @@ var errStranger = errors.New("it comes from a stranger")
 type connFrom struct {
 	net.Conn
 	from string
+	to   net.IP // 127.0.0.1 if nil
 }
 
 func (c connFrom) RemoteAddr() net.Addr { return &net.TCPAddr{IP: net.ParseIP(c.from)} }
-func (c connFrom) LocalAddr() net.Addr  { return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)} }
+
+func (c connFrom) LocalAddr() net.Addr {
+	if c.to == nil {
+		return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)}
+	}
+	return &net.TCPAddr{IP: c.to}
+}
 
 func TestRoleOfAnotherAccount(t *testing.T) {
 	closed := &cert.Folder{}
@@ -38,7 +47,9 @@ func TestRoleOfAnotherAccount(t *testing.T) {
 		{closed, "10.0.0.0/8=write", "10.0.0.2", "write", false},
 		{nil, "", "127.0.0.1", "none", true},
 		{nil, "127.0.0.1=read", "127.0.0.1", "read", false},
-		{nil, "", "10.0.0.2", "admin", false},
+		{nil, "", "10.0.0.2", "none", true},
+		{nil, "127.0.0.1=read", "10.0.0.2", "none", true},
+		{nil, "10.0.0.2=read", "10.0.0.2", "read", false},
 	} {
 		plain, err := ParseNetworks(test.plain)
 		if err != nil {
@@ -48,6 +59,23 @@ func TestRoleOfAnotherAccount(t *testing.T) {
 		got, link := s.Caller(connFrom{from: test.from})
 		if got.Role != test.want || (link.Stranger != nil) != test.stranger {
 			t.Errorf("%+v: got the role %s and %+v", test, got.Role, link)
+		}
+	}
+}
+
+func TestOtherComputersHaveNoAccount(t *testing.T) {
+	s := Settings{VerifyAccount: func(net.Conn) error { return errStranger }}
+	if got, link := s.Caller(connFrom{from: "10.0.0.2", to: net.IPv4(10, 0, 0, 1)}); got.Role != "admin" || link.Stranger != nil {
+		t.Errorf("got the role %s and %+v", got.Role, link)
+	}
+}
+
+// Under masquerading, a call to localhost has a source that its user does not expect.
+func TestRefusalNamesTheSource(t *testing.T) {
+	for from, want := range map[string]string{"127.0.0.1": "127.0.0.1", "::1": "127.0.0.1", "10.0.0.2": "10.0.0.2"} {
+		err := new(Policy).Deny("clear", role.Admin, connFrom{from: from}.RemoteAddr(), cert.Caller{Role: "none"}, Link{Stranger: errStranger})
+		if !strings.Contains(err.Error(), "--plain "+want+"=ROLE") {
+			t.Errorf("from %s: %v", from, err)
 		}
 	}
 }

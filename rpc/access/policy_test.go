@@ -123,7 +123,7 @@ func TestDeny(t *testing.T) {
 		"a restricted network":    {caller: reader, need: role.Write},
 		"an excluded network":     {need: role.Read},
 		"another account":         {certs: closed, stranger: errStranger, need: role.Read, hint: "a stranger. Send a token", anonymous: true},
-		"the same without tokens": {stranger: errStranger, need: role.Node, hint: "a stranger. Start the server with --plain 127.0.0.1=ROLE"},
+		"the same without tokens": {stranger: errStranger, need: role.Node, hint: "a stranger. Start the server with --plain 10.0.0.1=ROLE"},
 		"no TLS":                  {certs: closed, need: role.Read, hint: "use TLS"},
 		"no credentials":          {certs: closed, encrypted: true, need: role.Read, hint: "nor a token", anonymous: true},
 		"a trusted network":       {certs: closed, caller: reader, need: role.Node, anonymous: true},

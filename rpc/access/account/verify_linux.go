@@ -13,6 +13,8 @@ import (
 var (
 	errOther = errors.New("it comes from another account than the server's")
 	errGone  = errors.New("the kernel reports no open socket at its other end")
+
+	errUnmapped = errors.New("its account is unknown, because all accounts outside the server's user namespace have the same id")
 )
 
 // root may read the memory and the files of every process, so refusing it would protect nothing.
@@ -39,6 +41,9 @@ func Verify(c net.Conn) error {
 	}
 	if err != nil {
 		return fmt.Errorf("its account is unknown (%w)", err)
+	}
+	if ownNamespace().hides(found.uid) {
+		return fmt.Errorf("%w (user id %d)", errUnmapped, found.uid)
 	}
 	if found.uid != root && found.uid != uint64(os.Geteuid()) {
 		return fmt.Errorf("%w (user id %d)", errOther, found.uid)

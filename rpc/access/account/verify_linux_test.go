@@ -11,7 +11,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-const nobody = 65534
+// nobody is the id of unmapped accounts in a user namespace, and other is an ordinary one.
+const nobody, other = 65534, 1000
 
 func listen(t testing.TB, addr string) net.Listener {
 	t.Helper()
@@ -94,7 +95,7 @@ func TestOtherAccount(t *testing.T) {
 		t.Skip("only root can give a socket to another account")
 	}
 	giveAway := func(_, _ string, c syscall.RawConn) (err error) {
-		controlErr := c.Control(func(fd uintptr) { err = unix.Fchown(int(fd), nobody, nobody) })
+		controlErr := c.Control(func(fd uintptr) { err = unix.Fchown(int(fd), other, other) })
 		return errors.Join(controlErr, err)
 	}
 	for _, addr := range []string{"127.0.0.1:0", "[::1]:0"} {
