@@ -53,7 +53,8 @@ type cursor struct {
 
 	epochs     epochHistory
 	last       *positions.Bookmark // A record before next that is fetched and compared first, or nil.
-	replaced   bool                // Whether the broker has a different record at the offset of last.
+	probe      *int64              // An offset before next that is fetched first because the broker lacks its epoch, or nil.
+	replaced   bool                // Whether the broker has a different record at the offset of last, or from that of probe on.
 	unverified bool                // Whether the partition must still be fetched to detect a truncation, even if next is at the limit.
 
 	clock  join.Clock

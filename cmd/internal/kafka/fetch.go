@@ -132,9 +132,12 @@ func (r *reader) fetch(broker int32, cursors []*cursor, wait time.Duration) {
 	for _, p := range cursors {
 		one := kmsg.NewFetchRequestTopicPartition()
 		one.Partition = p.number
-		if p.last != nil {
+		switch {
+		case p.last != nil:
 			one.FetchOffset = p.last.Offset
-		} else {
+		case p.probe != nil:
+			one.FetchOffset = *p.probe
+		default:
 			one.FetchOffset, one.LastFetchedEpoch = p.next, p.epochs.before(p.next).wire()
 		}
 		one.CurrentLeaderEpoch = r.partitions[p.number].LeaderEpoch

@@ -332,6 +332,9 @@ func (r *reader) deliver(ctx context.Context, p *cursor, result fetched) error {
 	if p.last != nil {
 		return r.compareLast(p, result)
 	}
+	if p.probe != nil {
+		return p.examineProbe(result)
+	}
 
 	response, err := result.of(p.number)
 	if errors.Is(err, kerr.OffsetOutOfRange) {
@@ -340,6 +343,9 @@ func (r *reader) deliver(ctx context.Context, p *cursor, result fetched) error {
 		return err
 	}
 
+	if p.probe = p.offsetToProbe(response); p.probe != nil {
+		return nil
+	}
 	err = p.truncation(r.name, response)
 	if lost, certain := errors.AsType[errTruncated](err); certain && r.skipsDeleted {
 		p.goBack(lost.from)

@@ -21,6 +21,9 @@ import (
 // Each fetch names the leader epoch of the record before its offset, from which the broker determines where its
 // log diverges. A reader that resumes a partition also compares the model's last record with the one at that
 // offset, because not every position has an epoch, and not every broker checks it.
+//
+// A broker may also lack an epoch without any loss. A new replica learns the epochs from the batches that it copies, and
+// compaction can have removed all batches of one.
 
 // leaderEpoch numbers the term of the leader that has written a batch. The zero value is an unknown epoch.
 type leaderEpoch struct {
@@ -53,6 +56,9 @@ func batchEpoch(batch []byte) leaderEpoch {
 	return epochFromWire(int32(binary.BigEndian.Uint32(batch[epochAt:])))
 }
 
+// batchOffset returns the first offset of a complete batch.
+func batchOffset(batch []byte) int64 { return int64(binary.BigEndian.Uint64(batch)) }
+
 // epochHistory has the epochs of the records that a cursor has passed, in the order of their offsets.
 type epochHistory []epochStart
 
@@ -79,6 +85,21 @@ func (h epochHistory) before(offset int64) leaderEpoch {
 		}
 	}
 	return leaderEpoch{}
+}
+
+// endOf returns the offset at which the records of later epochs begin. It is only known if the history reaches back to that
+// epoch, or to an earlier one.
+func (h epochHistory) endOf(number int32) (offset int64, known bool) {
+	later := slices.IndexFunc(h, func(s epochStart) bool { return s.epoch.wire() > number })
+	if later < 1 || !h[later-1].epoch.known {
+		return 0, false
+	}
+	return h[later].offset, true
+}
+
+// until returns the history of the records before an offset.
+func (h epochHistory) until(offset int64) epochHistory {
+	return slices.DeleteFunc(slices.Clone(h), func(s epochStart) bool { return s.offset >= offset })
 }
 
 // withEvidence adds to the start what a model has stored about the records before it, in the given generation of a source.
@@ -131,18 +152,66 @@ func (p *cursor) truncation(topic string, response *kmsg.FetchResponseTopicParti
 	reported := sent.known && diverging.EndOffset >= 0
 
 	// Two logs agree as far as both have one epoch. An earlier epoch may have ended elsewhere in the log that was read.
+	ownEnd, ownEndKnown := p.epochs.endOf(diverging.Epoch)
 	switch {
 	case reported && diverging.Epoch == sent.number && diverging.EndOffset < p.next:
 		return errTruncated{topic, p.number, diverging.EndOffset, p.next}
+	case reported && ownEndKnown && ownEnd < p.next:
+		return errTruncated{topic, p.number, min(ownEnd, diverging.EndOffset), p.next}
 	case reported, p.replaced:
 		return errDiverged{topic, p.number, p.next}
 	}
 	return nil
 }
 
+// offsetToProbe returns an offset of the missing epochs if a response leaves open why the broker lacks them, and otherwise nil.
+// Its log passes the cursor in an earlier epoch, so it either has other records in their place, or none after compaction.
+func (p *cursor) offsetToProbe(response *kmsg.FetchResponseTopicPartition) *int64 {
+	passesCursor := p.epochs.before(p.next).known && response.DivergingEpoch.EndOffset >= p.next
+	if !passesCursor || p.replaced {
+		return nil
+	}
+
+	offset := p.next - 1
+	if end, known := p.epochs.endOf(response.DivergingEpoch.Epoch); known {
+		offset = min(offset, max(end, response.LogStartOffset))
+	}
+	return &offset
+}
+
+// examineProbe handles the result of the fetch of p.probe. If no batch has taken the place of the records that were read, the
+// next fetch names no epoch.
+func (p *cursor) examineProbe(result fetched) error {
+	response, err := result.of(p.number)
+	if errors.Is(err, kerr.OffsetOutOfRange) { // retention has deleted the offset
+		p.probe, p.epochs = nil, nil
+		return nil
+	} else if err != nil {
+		return err
+	}
+
+	first := response.RecordBatches[:batchLength(response.RecordBatches)]
+	p.starved = len(first) == 0 && *p.probe < response.HighWatermark
+	if p.starved {
+		return nil
+	}
+
+	switch {
+	case len(first) == 0: // a new leader shows its records only after its followers have them, so the question remains
+	case batchOffset(first) < p.next:
+		p.replaced = true
+	default:
+		p.epochs = nil
+	}
+	p.probe = nil
+	p.servedAt = result.began.UnixMilli()
+	return nil
+}
+
 // goBack continues at the first offset that the brokers have lost. The records that are decoded already stay.
 func (p *cursor) goBack(offset int64) {
-	p.epochs = historyEndingIn(p.epochs.before(p.next))
+	p.epochs = p.epochs.until(offset)
+	p.replaced = false
 	p.next = offset
 	p.fetchedAt = 0
 }
@@ -213,7 +282,8 @@ func (s *snapshot) goBack(lost errTruncated) error {
 // seekAgain replaces the cursor of a truncated partition by one at an offset. Gaps end where the lost offsets begin, because
 // they do not apply to the new records.
 func (r *reader) seekAgain(old *cursor, offset int64, lost errTruncated) *cursor {
-	p := r.seek(old.number, start{offset: offset, epoch: old.epochs.before(offset)})
+	p := r.seek(old.number, start{offset: offset})
+	p.epochs = old.epochs.until(offset)
 	for _, gap := range old.gaps {
 		p.gaps = append(p.gaps, positions.Gap{From: gap.From, To: min(gap.To, lost.from)})
 	}

@@ -2,6 +2,7 @@ package kafka
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"slices"
 	"sync/atomic"
@@ -94,6 +95,85 @@ func TestConsumerStopsIfDivergenceIsUncertain(t *testing.T) {
 	s.diverge(true)
 	r.ends(t, "its log was truncated")
 	s.check(t, 100, 0)
+}
+
+// lackEpoch lets the broker answer fetches from offset 100 as one that lacks the epoch 1, and whose epoch 0 ends at an offset.
+// As with diverge, a reader that goes back gets the same records again, so the broker then stops answering that.
+func (s *scene) lackEpoch(end int64) {
+	var wentBack atomic.Bool
+	s.answerFetches(func(request *kmsg.FetchRequest, response *kmsg.FetchResponseTopicPartition) bool {
+		asked := request.Topics[0].Partitions[0]
+		response.DivergingEpoch.Epoch, response.DivergingEpoch.EndOffset = 0, end
+		if asked.FetchOffset < 100 && asked.LastFetchedEpoch == 0 {
+			wentBack.Store(true)
+		}
+		return asked.FetchOffset == 100 && asked.LastFetchedEpoch == 1 && !wentBack.Load()
+	})
+}
+
+// writeKeyed writes records whose keys repeat after 100 numbers.
+func (s *scene) writeKeyed(t *testing.T, from, to int) {
+	var records []*kgo.Record
+	for i, value := range numbered(from, to) {
+		records = append(records, &kgo.Record{Key: []byte{byte((from + i) % 100)}, Value: []byte(value)})
+	}
+	s.topic.WriteRecords(t, records...)
+}
+
+// twoEpochs returns a scene with a compacted topic, which has 60 records of the epoch 0 and 40 of the epoch 1.
+func twoEpochs(t *testing.T) *scene {
+	s := imitated(t, 1, kfake.NumBrokers(1))
+	s.topic = s.cluster.NamedTopic(t, "compacted", 1, "cleanup.policy=compact")
+	s.store("m")
+	s.writeKeyed(t, 0, 60)
+	if err := s.cluster.Fake.MoveTopicPartition(s.topic.Name, 0, 0); err != nil {
+		t.Fatal(err)
+	}
+	s.writeKeyed(t, 60, 100)
+	return s
+}
+
+// The first lost offset is where the epoch 0 ends in the shorter of the two logs.
+func TestRunningConsumerKnowsWhereAnEarlierEpochEnds(t *testing.T) {
+	for end, lost := range map[int64]int{50: 50, 80: 60, 120: 60} {
+		t.Run(fmt.Sprint(end), func(t *testing.T) {
+			s := twoEpochs(t)
+			r := s.start(t)
+			s.awaitCommitted(t, 100)
+
+			s.lackEpoch(end)
+			r.awaitLog(t, fmt.Sprintf("have lost the offsets from %d to 99", lost))
+			s.writeKeyed(t, 100, 110)
+			s.awaitCommitted(t, 110)
+			r.stop(t)
+			s.check(t, 110, 100-lost)
+		})
+	}
+}
+
+func TestTableAfterAMissingEpoch(t *testing.T) {
+	for name, compacted := range map[string]bool{"compaction has emptied it": true, "other records have its offsets": false} {
+		t.Run(name, func(t *testing.T) {
+			s := twoEpochs(t)
+			if rows, err := s.continueTable(t); rows != 100 {
+				t.Fatal(rows, err)
+			}
+			s.writeKeyed(t, 160, 200)
+			s.writeKeyed(t, 200, 201) // the last batch is never compacted
+			if compacted {
+				s.cluster.Fake.Compact()
+			}
+
+			s.lackEpoch(100)
+			rows, err := s.continueTable(t)
+			if compacted && (rows != 41 || err != nil) {
+				t.Errorf("%d rows, %v", rows, err)
+			}
+			if !compacted && !errors.As(err, new(errDiverged)) {
+				t.Errorf("%d rows, %v", rows, err)
+			}
+		})
+	}
 }
 
 // replaceLast makes the model's last record differ from the one in the log.
