@@ -102,3 +102,8 @@ func (s *Store) Metrics(set metrics.Set) {
 		set(singleCopy, metrics.Flag(s.SingleCopy() != nil))
 	}
 }
+
+// RefusesUpdates reports whether updates fail at present, because the journal cannot record them.
+func (s *Store) RefusesUpdates() bool {
+	return s.Ready() != nil || !s.BestEffort && s.journalError() != nil
+}
