@@ -18,7 +18,7 @@ import (
 func (s *Server) setUpLateLabelService() {
 	server := latelabel.Server{
 		Name: s.opts.Name, Life: s.life, RPC: s.rpcServer, Log: s.log, Handler: s.executor.wrapEngineHandler,
-		Commit: s.model.commitJournal, Hasty: s.opts.Sync != durable.Always,
+		Commit: s.model.commitJournal, Hasty: s.opts.Sync != durable.Always, Ready: s.acceptsLabels,
 	}
 	if c := s.cluster; c != nil {
 		server.Cluster = &latelabel.Cluster{
@@ -53,6 +53,12 @@ func (s *Server) setUpLateLabelService() {
 		s.rpcServer.HandleUnbounded(mirroring.Method, s.lateLabels.HandleMirror)
 		s.rpcServer.HandleUnbounded(wire.MethodHandOver, s.lateLabels.HandleHandOver)
 	}
+}
+
+// acceptsLabels reports whether a serving server accepts labels and rewards at present.
+func (s *Server) acceptsLabels() bool {
+	journalFails := s.model.durable != nil && s.model.durable.RefusesUpdates()
+	return !journalFails && s.admission.checkReady() == nil
 }
 
 // commitCalls makes all changes of the model and of its waiting predictions durable. The RPC server calls it before it sends

@@ -4,12 +4,10 @@ import (
 	"maps"
 	"path/filepath"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/jubatus/jubatus-go/integration/testkit/poll"
-	"github.com/jubatus/jubatus-go/learner"
 	"github.com/jubatus/jubatus-go/learner/embedded"
 	"github.com/jubatus/jubatus-go/rpc/client"
 	"github.com/jubatus/jubatus-go/rpc/outcome"
@@ -58,13 +56,16 @@ func TestDefaultLabel(t *testing.T) {
 		unlearned := crash(t, state)
 
 		state = crash(t, state)
-		s = serve(t, "classifier", config, state, later)
+		s, pass := serveWithClock(t, "classifier", config, state, later)
+		pass(time.Hour)
 		s.awaitLabels(t, map[string]int{"yes": 10, "no": 90})
 		s.stop(t)
 		serve(t, "classifier", config, state, later).awaitLabels(t, map[string]int{"yes": 10, "no": 90})
 
 		// The labels were acknowledged, so they count even without the default.
-		serve(t, "classifier", `{`+method+`}`, unlearned, later).awaitLabels(t, map[string]int{"yes": 10})
+		s, pass = serveWithClock(t, "classifier", `{`+method+`}`, unlearned, later)
+		pass(time.Hour)
+		s.awaitLabels(t, map[string]int{"yes": 10})
 	}
 }
 
@@ -93,13 +94,10 @@ func TestDefaultValueInProcess(t *testing.T) {
 
 func TestOneSidedLabelsWarn(t *testing.T) {
 	for second, warns := range map[string]bool{"yes": true, "no": false} {
-		var elapsed atomic.Int64
-		s := serve(t, "classifier", `{"edition": 3, "method": "adaptive"}`, "", begin, func(o *learner.Options) {
-			o.Now = func() time.Time { return begin.Add(time.Duration(elapsed.Load())) }
-		})
+		s, pass := serveWithClock(t, "classifier", `{"edition": 3, "method": "adaptive"}`, "", begin)
 		s.report(t, 200, "yes")
 		s.report(t, 10, second)
-		elapsed.Store(int64(2 * time.Hour))
+		pass(2 * time.Hour)
 		s.report(t, 10, "yes")
 		s.stop(t)
 		if got := strings.Contains(s.log.String(), `set \"default_label\"`); got != warns {

@@ -4,10 +4,14 @@ import (
 	"fmt"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/vmihailenco/msgpack/v5"
+
+	"github.com/jubatus/jubatus-go/integration/testkit/poll"
+	"github.com/jubatus/jubatus-go/learner"
 )
 
 // Predictions get their labels days and restarts later, each once.
@@ -50,17 +54,20 @@ func TestLabelsTakeDays(t *testing.T) {
 		expect(ids[0], true, "3", "0")
 
 		state = crash(t, state)
-		s = serve(t, c.typ, c.config, state, begin.Add(6*day))
+		var pass func(time.Duration)
+		s, pass = serveWithClock(t, c.typ, c.config, state, begin.Add(100*day)) // the time between two runs does not count
+		pass(6 * day)
 		expect(cleared, false, "3", "0")
 		expect(ids[0], false, "3", "0")
 		expect(ids[1], true, "2", "0")
 		s.stop(t)
 
-		s = serve(t, c.typ, strings.Replace(c.config, "604800", "777600", 1), state, begin.Add(8*day))
+		s, pass = serveWithClock(t, c.typ, strings.Replace(c.config, "604800", "777600", 1), state, begin.Add(200*day))
+		pass(2 * day)
 		expect(ids[2], true, "1", "0")
 		s.stop(t)
 
-		s = serve(t, c.typ, c.config, state, begin.Add(8*day))
+		s = serve(t, c.typ, c.config, state, begin.Add(300*day))
 		expect(ids[3], false, "0", "1")
 	}
 }
@@ -103,13 +110,28 @@ func TestChoicesSurviveRestarts(t *testing.T) {
 	reward(open[4])
 	s.stop(t)
 
-	s = serve(t, "bandit", config, state, begin.Add(26*time.Hour))
+	s, pass := serveWithClock(t, "bandit", config, state, begin.Add(time.Hour))
+	pass(25 * time.Hour)
 	choose()
 	expect(1, 17, 14)
 	state = crash(t, state)
 	s = serve(t, "bandit", config, state, begin.Add(26*time.Hour))
 	choose()
 	expect(2, 17, 14)
+}
+
+// serveWithClock is like serve. The function pass advances the clock, once the waiting predictions have begun to age.
+func serveWithClock(t *testing.T, typ, config, state string, start time.Time) (s *server, pass func(time.Duration)) {
+	t.Helper()
+	var elapsed atomic.Int64
+	s = serve(t, typ, config, state, start, func(o *learner.Options) {
+		o.Now = func() time.Time { return start.Add(time.Duration(elapsed.Load())) }
+	})
+	return s, func(d time.Duration) {
+		poll.Until(t, "the predictions age", func() bool { return s.status(t)["predictions_paused"] == "" })
+		elapsed.Add(int64(d))
+		s.status(t) // the store notices the time
+	}
 }
 
 var datumX = []any{[]any{}, []any{[]any{"x", 1.0}}, []any{}}

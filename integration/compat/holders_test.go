@@ -3,6 +3,7 @@ package compat
 // This file opens the second copies that format 10 has added to clusters.
 
 import (
+	"fmt"
 	"maps"
 	"path/filepath"
 	"strings"
@@ -44,8 +45,7 @@ func TestMirrorsOfPredictions(t *testing.T) {
 
 func (p program) expectMirroredPredictions(t testing.TB, dir string) {
 	// The classifier learns its labels when their predictions have expired.
-	redateMirror(t, dir, "classifier", time.Now().Add(-time.Hour))
-	redateMirror(t, dir, "regression", time.Now())
+	expireMirror(t, dir, "classifier")
 
 	port := porttest.Reserve(t, 2)
 	e := p.resumeEnsemble(t, dir, portMap{storedServer: port, storedServer + 2: port + 1})
@@ -75,10 +75,13 @@ func (p program) expectMirroredPredictions(t testing.TB, dir string) {
 	}
 }
 
-// redateMirror sets the time of all records in the mirror of an engine's cluster.
-func redateMirror(t testing.TB, dir, engine string, when time.Time) {
+// expireMirror records that the predictions in the mirror of an engine's cluster have waited until an hour from now.
+func expireMirror(t testing.TB, dir, engine string) {
 	t.Helper()
-	redateRecords(t, glob(t, dir, coordDir, "servers", engine+"*", "*", "waiting-mirrors", "*", "*", "*"), when)
+	ages := fmt.Appendf(nil, `{"now": %d, "paused": true}`, time.Now().Add(time.Hour).UnixNano())
+	for _, folder := range glob(t, dir, coordDir, "servers", engine+"*", "*", "waiting-mirrors", "*", "waiting-inherited") {
+		writeFile(t, ages, filepath.Join(folder, "ages"))
+	}
 }
 
 // Each owner has missed updates of the other. Only their tags say which values are the same, and what a removal has removed.

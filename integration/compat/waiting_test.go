@@ -1,12 +1,9 @@
 package compat
 
 import (
-	"encoding/binary"
 	"encoding/json"
-	"hash/crc32"
 	"path/filepath"
 	"testing"
-	"time"
 
 	"github.com/jubatus/jubatus-go/integration/testkit/porttest"
 )
@@ -19,7 +16,6 @@ const takenFile = "taken.json"
 func TestWaitingPredictions(t *testing.T) {
 	eachFormat(t, "waiting", func(t *testing.T, dir string) {
 		eachCase(t, dir, func(t *testing.T, engine, dir string) {
-			redateWaiting(t, filepath.Join(dir, stateDir))
 			c := openState(t, engine, dir)
 			var taken exchange
 			readJSON(t, &taken, dir, takenFile)
@@ -53,7 +49,6 @@ func checkedRanges(t testing.TB, server *process) rangeCheck {
 func TestHistoriesAndRangesOfPredictions(t *testing.T) {
 	eachFormat(t, "predictions", func(t *testing.T, dir string) {
 		eachCase(t, dir, func(t *testing.T, engine, dir string) {
-			redateWaiting(t, filepath.Join(dir, stateDir))
 			files := []string{"-f", filepath.Join(dir, configFile), "--state", filepath.Join(dir, stateDir)}
 			server := current(t).listen(t, "juba"+engine, porttest.Reserve(t, 1), files, "--timeout", 600).ready(t)
 			expectAnswers(t, dial(t, server.addr), dir)
@@ -65,28 +60,4 @@ func TestHistoriesAndRangesOfPredictions(t *testing.T) {
 			}
 		})
 	})
-}
-
-// redateWaiting gives the waiting predictions of a state directory the present time, so that they have not
-// expired.
-func redateWaiting(t testing.TB, state string) {
-	t.Helper()
-	redateRecords(t, glob(t, state, "waiting", "*"), time.Now())
-}
-
-// redateRecords sets the time of all records in files of waiting predictions, which docs/internals/formats.md describes.
-func redateRecords(t testing.TB, paths []string, when time.Time) {
-	t.Helper()
-	const checksumAt, secretAt, timeAt, lengthsAt, headSize = 1, 5, 13, 21, 29
-	le := binary.LittleEndian
-	for _, path := range paths {
-		content := readFile(t, path)
-		for rest := content[len("jubawait\x01"):]; len(rest) > 0; {
-			size := headSize + le.Uint32(rest[lengthsAt:]) + le.Uint32(rest[lengthsAt+4:])
-			le.PutUint64(rest[timeAt:], uint64(when.UnixNano()))
-			le.PutUint32(rest[checksumAt:], crc32.Checksum(rest[secretAt:size], crc32.MakeTable(crc32.Castagnoli)))
-			rest = rest[size:]
-		}
-		writeFile(t, content, path)
-	}
 }

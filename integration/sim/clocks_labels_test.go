@@ -89,29 +89,12 @@ func (l *labeling) send(p *prediction) {
 	p.tried = p.tried || err != nil && !refused
 }
 
-// mayExpire reports whether a prediction may expire early. A server that starts can only take its age from the wall
-// clock, which may be further ahead than the clock that has recorded it.
-func (l *labeling) mayExpire(p *prediction) bool {
-	for _, e := range l.episodes {
-		during := e.end.IsZero() || !e.end.Before(p.at)
-		for _, start := range l.lives {
-			later := start.machine.host == e.host && start.begin.After(p.at) && !start.begin.Before(e.begin)
-			startsAhead := e.offset > time.Minute && (e.end.IsZero() || !start.begin.After(e.end))
-			recordedBehind := e.offset < -time.Minute
-			if during && later && (startsAhead || recordedBehind) {
-				return true
-			}
-		}
-	}
-	return false
-}
-
 func (l *labeling) judge() {
 	l.compare()
 	for _, p := range l.predictions {
 		l.send(p)
 		late := time.Since(p.at) > labelTimeout-time.Minute
-		if p.label != "" && !p.labeled && !p.tried && !late && !l.mayExpire(p) {
+		if p.label != "" && !p.labeled && !p.tried && !late {
 			l.t.Errorf("the label of %s is refused", p.id)
 		}
 	}

@@ -57,6 +57,7 @@ func newNode(t *testing.T, store *waiting.Store) *node {
 	n := &node{T: t}
 	n.Service = New(Server{
 		Name: "m", Life: lifecycle.New(), RPC: rpc.NewServer(rpc.Options{}), Log: discard, Handler: unjournaled, Commit: n.commitJournal,
+		Ready: func() bool { return true },
 	})
 	n.Attach(engine.Capabilities{Waiting: store})
 	n.label = n.WrapLabel(&service.Method{Name: "label"}, n.learnLabel)

@@ -2,6 +2,7 @@ package latelabel
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/wait"
@@ -91,19 +92,29 @@ func (s *Service) HandleDiscard(_ context.Context, req *rpc.Request, out []byte)
 	return mpack.AppendNil(out), nil
 }
 
-// Start learns the predictions as they expire, until stop is called.
+// Start watches for outages, and learns the predictions as they expire, until stop is called.
 func (s *Service) Start() (stop func()) {
-	if s.learn == nil || s.store == nil {
+	if s.store == nil {
 		return func() {}
 	}
+	s.heartbeat() // before any prediction is restored
 	return wait.Go(context.Background(), func(ctx context.Context) {
-		for wait.Sleep(ctx, expiryPeriod) {
-			s.learnExpired(ctx)
-			s.warnOfOneSided()
-			s.store.AwaitExpiring(ctx)
+		var tasks sync.WaitGroup
+		tasks.Go(func() { s.watchOutages(ctx) })
+		if s.learn != nil {
+			s.learnRegularly(ctx)
 		}
-		s.warnOfOneSided()
+		tasks.Wait()
 	})
+}
+
+func (s *Service) learnRegularly(ctx context.Context) {
+	for wait.Sleep(ctx, expiryPeriod) {
+		s.learnExpired(ctx)
+		s.warnOfOneSided()
+		s.store.AwaitExpiring(ctx)
+	}
+	s.warnOfOneSided()
 }
 
 // LearnBeforeCalls returns a handler that learns the expired predictions, and then calls next. It replaces Start in a

@@ -3,6 +3,7 @@ package latelabel
 import (
 	"context"
 	"errors"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -162,5 +163,23 @@ func TestEngineWithoutPredictions(t *testing.T) {
 				t.Errorf("%s returns %v, want %v", name, test.got, test.want)
 			}
 		}
+	})
+}
+
+func TestPredictionsDoNotAgeWhileTheServerIsNotReady(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newNode(t, storeWithDefault())
+		var ready atomic.Bool
+		n.server.Ready = ready.Load
+		stop := n.Start()
+		id := n.predict("a")
+		time.Sleep(2 * timeout)
+
+		ready.Store(true)
+		time.Sleep(timeout / 2)
+		n.must(n.call(n.label, "m", id, "yes"))
+		time.Sleep(timeout)
+		stop()
+		n.expectEvents("a=yes", "commit")
 	})
 }

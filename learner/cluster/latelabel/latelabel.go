@@ -33,6 +33,9 @@ type Server struct {
 	Commit func() error
 	Hasty  bool
 
+	// Ready reports whether the server, which is serving, accepts labels and rewards at present.
+	Ready func() bool
+
 	// Handler returns the RPC handler that passes the calls of a method to h, without the journal.
 	Handler func(m *service.Method, h engine.Handler) rpc.Handler
 }

@@ -5,7 +5,6 @@ import (
 	"encoding/hex"
 	"sync"
 
-	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/rpc/wire"
 	"github.com/jubatus/jubatus-go/rpc/wire/attemptid"
 )
@@ -35,12 +34,20 @@ func (s *Store) AddAttempt(attempt attemptid.ID, data, answer []byte) (id string
 // addGroup stores the open group, which grows until the store is free.
 func (s *Store) addGroup(g *group) {
 	defer g.stored.Done()
-	defer wait.Wake(s.added)
+	defer s.announceEntries()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.arrivals.closeGroup()
 
+	g.server = s.server
 	now := s.now().UnixNano()
+
+	// Making room would end older predictions before their labels had time to arrive. So the new ids take no label.
+	if s.HasDefault() && s.full() {
+		s.lost.displaced += len(g.entries)
+		return
+	}
+
 	for i := range g.entries {
 		g.entries[i].At = now
 	}
@@ -48,8 +55,7 @@ func (s *Store) addGroup(g *group) {
 	for _, e := range g.entries {
 		s.feed.add(e.key, e.Entry)
 	}
-	s.drop(now - int64(s.timeout))
-	g.server = s.server
+	s.drop(s.oldestAt(now))
 }
 
 // group is a batch of entries that are stored with one write. Once it is closed, it belongs to the caller of its first

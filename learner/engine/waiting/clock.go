@@ -13,23 +13,37 @@ import (
 // leastJump is the smallest difference between the wall clock and the monotonic clock that counts as a jump.
 const leastJump = time.Second
 
-// now returns the wall time. If the wall clock has jumped, it first shifts the times of the entries. The store is locked.
+// now returns the wall time. It first shifts the times of the entries if the wall clock has jumped, or an outage has
+// ended. The store is locked.
 func (s *Store) now() time.Time {
 	now := s.clock()
+	s.followJump(now)
+	s.trackOutage(now)
+	return now
+}
+
+func (s *Store) followJump(now time.Time) {
 	if s.aligned.IsZero() {
 		s.aligned = now
 	}
 	jump := now.UnixNano() - s.aligned.UnixNano() - int64(now.Sub(s.aligned))
 	if time.Duration(jump).Abs() < leastJump {
-		return now
+		return
 	}
 
 	s.aligned = now
+	s.outage.movedAt += jump
+	s.shift(jump)
+	s.saveAges(now.UnixNano(), s.outage.savedPaused)
+}
+
+// shift moves the times of all entries by the given nanoseconds.
+func (s *Store) shift(by int64) {
 	for _, x := range s.shelves() {
-		x.memory.shift(jump)
-		x.disk.shift(jump)
+		x.memory.shift(by)
+		x.disk.shift(by)
 	}
-	return now
+	s.feed.lag += by
 }
 
 func (m *memory) shift(by int64) {

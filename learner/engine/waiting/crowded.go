@@ -14,7 +14,17 @@ func (s *Store) Crowded() bool {
 	return crowded
 }
 
-// mostly returns the amount at which a store is crowded. It is below nearly(limit), so that proxies have time to react.
+// full reports whether a shelf with a default label accepts no further predictions.
+func (s *shelf) full() bool {
+	memoryFull := int64(len(s.memory.entries)) >= admitted(maxCount) || int64(s.memory.bytes) >= admitted(maxBytes)
+	diskFull := int64(s.disk.waiting) >= admitted(maxRecords) || s.disk.bytes >= admitted(s.disk.limit)
+	return memoryFull || s.disk.waiting > 0 && diskFull
+}
+
+// admitted returns the amount at which a store is full. It is below nearly(limit), so that no entry has to end early.
+func admitted(limit int64) int64 { return limit - limit/8 }
+
+// mostly returns the amount at which a store is crowded. It is below admitted(limit), so that proxies have time to react.
 func mostly(limit int64) int64 { return limit - limit/4 }
 
 // mostlyFull reports whether the entries from after the time oldest fill most of the memory.

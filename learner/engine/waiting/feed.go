@@ -3,6 +3,7 @@ package waiting
 import (
 	"encoding/binary"
 	"errors"
+	"time"
 
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
@@ -11,7 +12,7 @@ import (
 
 // Changes describes what has happened to a store during an interval.
 type Changes struct {
-	Time  int64  // when they were collected, by the clock of their entries
+	Time  int64  // when they were collected, by the clock of their entries, which stands still during an outage
 	Added []byte // a batch of predictions and labels, as for Inherit
 	Ended []byte // the secrets of the predictions that the mirror must drop, in 8 bytes each
 }
@@ -29,6 +30,7 @@ type feed struct {
 	open    bool
 	pending Changes
 	backlog []cursor // cursors over the entries that predate the feed
+	lag     int64    // by how much the times of the store's entries have moved; times in Changes do not move
 
 	changed chan struct{} // receives a value after each change, even if the feed is not open
 }
@@ -44,6 +46,7 @@ func (f *feed) accepts() bool {
 
 func (f *feed) add(key Key, e Entry) {
 	if f.accepts() {
+		e.At -= f.lag
 		f.pending.Added = appendEntry(f.pending.Added, key, e)
 	}
 }
@@ -88,7 +91,8 @@ func (s *Store) NextChanges() (c Changes, more bool, err error) {
 	}
 
 	c, s.feed.pending = s.feed.pending, Changes{}
-	c.Time = s.now().UnixNano()
+	c.Time = s.oldest() + int64(s.timeout)
+	c.Time -= s.feed.lag
 	var earlier []byte
 	for len(s.feed.backlog) > 0 && len(earlier) < batchSize {
 		next := &s.feed.backlog[0]
@@ -96,7 +100,7 @@ func (s *Store) NextChanges() (c Changes, more bool, err error) {
 			s.feed.backlog = s.feed.backlog[1:]
 		}
 	}
-	c.Added = append(earlier, c.Added...)
+	c.Added = append(ForClock(earlier, -time.Duration(s.feed.lag)), c.Added...)
 	return c, len(s.feed.backlog) > 0, nil
 }
 

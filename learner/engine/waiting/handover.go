@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -45,7 +44,7 @@ func (s *Store) handOverBatch(c *cursor, send func([]byte) error) error {
 	s.moving.Lock()
 	defer s.moving.Unlock()
 	s.mu.Lock()
-	s.now() // the batch must have times by the present wall clock
+	s.postpone(s.now()) // the times in the batch must give the entries' ages
 	keys, batch := s.nextBatch(c)
 	s.mu.Unlock()
 	if len(keys) == 0 {
@@ -123,7 +122,7 @@ func ForClock(batch []byte, offset time.Duration) []byte {
 
 // Inherit adds a batch of another store's HandOver. A batch that arrives twice counts once.
 func (s *Store) Inherit(batch []byte) error {
-	defer wait.Wake(s.added)
+	defer s.announceEntries()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.inherit(batch, 0)
@@ -178,6 +177,7 @@ func (s *Store) inheritDirectory(dir string, log *slog.Logger) error {
 	other := New("", s.clock, s.timeout, true)
 	err := other.disk.open(dir, log)
 	if err == nil {
+		other.disk.restoreAges(other.now().UnixNano())
 		err = other.HandOver(func(batch []byte) error { return errors.Join(s.Inherit(batch), s.Commit()) })
 	}
 	if err := errors.Join(err, other.Close()); err != nil {

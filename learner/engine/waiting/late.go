@@ -73,7 +73,7 @@ func (s *Store) Mark(out []byte, id string, label []byte) ([]byte, error) {
 	defer s.mu.Unlock()
 	key := KeyOf(id)
 	now := s.now().UnixNano()
-	e, found := s.find(id, now-int64(s.timeout), fresh)
+	e, found := s.find(id, s.oldestAt(now), fresh)
 	_, marked := s.late.labels.advance(key, never, fresh)
 	_, learning := s.late.learning[key.secret()]
 	if !found || marked || learning {
@@ -159,8 +159,8 @@ type Lesson struct {
 	Marked bool // whether a client has sent the label
 }
 
-// Discarded reports whether the model must not learn the prediction, because no client has received it or its
-// label is lost.
+// Discarded reports whether the model must not learn the prediction, because no client has received it, its
+// label is lost, or it has ended early without one.
 func (l Lesson) Discarded() bool { return string(l.Label) == noLabel }
 
 // maxLessons is the maximum number of lessons that share one disk sync.
@@ -176,7 +176,8 @@ func (s *Store) Due() (lessons []Lesson) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	due := s.dueEntries()
+	oldest := s.oldest()
+	due := s.dueEntries(oldest)
 	if len(due) == 0 {
 		s.late.learning = nil
 		s.dropOldLabels()
@@ -185,7 +186,7 @@ func (s *Store) Due() (lessons []Lesson) {
 
 	learning := map[uint64]string{}
 	for _, e := range due {
-		l := s.lessonOf(e)
+		l := s.lessonOf(e, oldest)
 		if _, earlier := s.late.learning[e.key.secret()]; !earlier {
 			s.feed.end(e.key)
 			s.revision.Add(1)
@@ -202,9 +203,8 @@ func (s *Store) dropOldLabels() { s.late.labels.drop(s.oldest()-int64(s.timeout)
 
 // dueEntries returns the next predictions to learn. Without a default label, all with labels are due, and only their keys
 // are valid.
-func (s *Store) dueEntries() []entry {
+func (s *Store) dueEntries(oldest int64) []entry {
 	if s.HasDefault() {
-		oldest := s.oldest()
 		own := s.appendDue(nil, maxLessons, oldest)
 		return s.inherited.appendDue(own, maxLessons, oldest)
 	}
@@ -216,12 +216,18 @@ func (s *Store) dueEntries() []entry {
 	return due
 }
 
-func (s *Store) lessonOf(e entry) Lesson {
+func (s *Store) lessonOf(e entry, oldest int64) Lesson {
 	id := s.server.ID(hex.EncodeToString(e.key[:]))
 	if label := s.labelOf(e.key); label != nil {
 		return Lesson{ID: id, Label: label, Marked: true}
 	}
-	if e.Settled {
+
+	// A prediction that ends early takes no label anymore, so it must not get the default when it is overdue, either.
+	early := e.At > oldest
+	if early {
+		s.find(id, never, settled)
+	}
+	if early || e.Settled {
 		return Lesson{ID: id, Label: []byte(noLabel), Marked: true}
 	}
 	return Lesson{ID: id, Label: s.late.Label}

@@ -89,19 +89,51 @@ func TestReplayedLessonIsNotRepeated(t *testing.T) {
 	s.Add([]byte("b"), nil)
 	now = now.Add(time.Hour)
 	learned := s.Due()[0]
-	if got := lessons(t, withDefault(t, dir, &now, learned.ID)); !slices.Equal(got, []string{"b=no"}) {
+	s = withDefault(t, dir, &now, learned.ID)
+	now = now.Add(time.Hour)
+	if got := lessons(t, s); !slices.Equal(got, []string{"b=no"}) {
 		t.Errorf("got %q", got)
 	}
 }
 
-func TestCrowdedPredictionsAreLearnedEarly(t *testing.T) {
+// The predictions that fit wait for the whole timeout. The others are never learned, with or without a label.
+func TestAFullStoreKeepsItsPredictions(t *testing.T) {
 	now := time.Now()
 	s := withDefault(t, "", &now, "")
-	for range nearly(maxCount) + 3 {
-		s.Add([]byte("a"), nil)
+	datum := make([]byte, maxBytes/8)
+	var ids []string
+	for range 10 {
+		ids = append(ids, s.Add(datum, nil))
 	}
-	if got := lessons(t, s); len(got) != 3 || s.lost != (losses{displaced: 3}) {
+	if got := s.Due(); len(got) != 0 || s.lost != (losses{displaced: 3}) {
 		t.Errorf("got %d lessons, and %+v", len(got), s.lost)
+	}
+
+	_, first := s.Mark(nil, ids[0], []byte("yes"))
+	_, last := s.Mark(nil, ids[9], []byte("yes"))
+	now = now.Add(time.Hour)
+	if got := s.Due(); first != nil || !errors.Is(last, ErrUnknown) || len(got) != 7 {
+		t.Errorf("got %d lessons; the first label: %v; the last: %v", len(got), first, last)
+	}
+}
+
+// Other files fill the disk, so predictions have to end early.
+func TestPredictionsThatEndEarlyGetNoDefault(t *testing.T) {
+	now := time.Now()
+	s := withDefault(t, t.TempDir(), &now, "")
+	s.Add([]byte("a"), nil)
+	if _, err := s.Mark(nil, s.Add([]byte("b"), nil), []byte("yes")); err != nil {
+		t.Fatal(err)
+	}
+
+	s.disk.limit = s.disk.bytes
+	if s.Add([]byte("c"), nil); s.count() != 2 {
+		t.Errorf("a full disk has %d predictions", s.count())
+	}
+	s.Due() // the model refuses them for now
+	now = now.Add(time.Hour)
+	if got := lessons(t, s); !slices.Equal(got, []string{"b=yes"}) {
+		t.Errorf("got %q", got)
 	}
 }
 
@@ -124,8 +156,9 @@ func TestDiscardedPredictionsAreNotLearned(t *testing.T) {
 		t.Fatal(err)
 	}
 
+	s = withDefault(t, dir, &now, "")
 	now = now.Add(time.Hour)
-	if got := lessons(t, withDefault(t, dir, &now, "")); !slices.Equal(got, []string{"used=yes", "other=no"}) {
+	if got := lessons(t, s); !slices.Equal(got, []string{"used=yes", "other=no"}) {
 		t.Errorf("got %q", got)
 	}
 }

@@ -83,8 +83,8 @@ func (m *memory) due(oldest int64) iter.Seq2[Key, Entry] {
 	}
 }
 
-// nearly returns the amount at which entries are learned early, so that none is dropped at the limit.
-func nearly(limit int64) int64 { return limit - limit/8 }
+// nearly returns the amount at which entries end early, so that no label is dropped at the limit.
+func nearly(limit int64) int64 { return limit - limit/16 }
 
 func (m *memory) remove(at *list.Element) *entry {
 	x := m.byAge.Remove(at).(*entry)

@@ -68,6 +68,7 @@ func (s *Store) Mirrors() *Mirrors { return &s.mirrors }
 func (s *Store) newMirror(owner, name string) *Mirror {
 	m := &Mirror{Owner: owner, Name: name, holder: s, entries: New("", s.clock, s.timeout, false)}
 	m.entries.SetDefault(s.late.Default)
+	m.entries.outage.follows = true
 	return m
 }
 
@@ -226,6 +227,7 @@ func (s *Store) apply(c Changes) error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.followOwner(c.Time)
 	if err := s.inherit(c.Added, s.now().UnixNano()-c.Time); err != nil {
 		return err
 	}

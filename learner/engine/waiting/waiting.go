@@ -14,7 +14,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/engine/config"
 	"github.com/jubatus/jubatus-go/rpc/outcome"
 	"github.com/jubatus/jubatus-go/rpc/wire"
@@ -42,13 +41,13 @@ func ReadTimeout(cfg *config.Value) (timeout time.Duration, rest *config.Value, 
 }
 
 // ErrUnknown is the error for an id that has no entry.
-var ErrUnknown = fmt.Errorf("%w: it has its label already, it is older than %s (an hour by default), there were too many later ones, "+
+var ErrUnknown = fmt.Errorf("%w: it has its label already, it is older than %s (an hour by default), too many others were waiting, "+
 	"or the server was restarted without a state directory", outcome.NoPrediction, Member)
 
 // Entry is a datum and its answer, as they are encoded.
 type Entry struct {
 	Data, Answer []byte
-	At           int64 // when the answer was given, in nanoseconds since 1970 by the present wall clock
+	At           int64 // the present wall time less the entry's age, in nanoseconds since 1970
 	Settled      bool  // whether Settle was called, or the entry must not get the default label
 	Inherited    bool  // whether another store has issued its id
 }
@@ -73,12 +72,15 @@ type Store struct {
 	lost      losses
 	late      late
 	feed      feed
+	outage    outage
 
 	mirrors Mirrors
 
-	preserving atomic.Bool
-	wasCrowded atomic.Bool   // the latest result of Crowded
-	added      chan struct{} // receives a value after new entries or labels; see AwaitExpiring
+	preserving    atomic.Bool
+	undeliverable atomic.Bool   // see SetDeliverable
+	wasCrowded    atomic.Bool   // the latest result of Crowded
+	added         chan struct{} // receives a value after new entries or labels; see AwaitExpiring
+	filled        chan struct{} // receives a value after new entries; see AwaitEntries
 }
 
 // losses counts the entries that were removed without a label or reward.
@@ -104,6 +106,7 @@ func New(server string, now func() time.Time, timeout time.Duration, keeps bool)
 	s.late.labels.disk.indexed = true
 	s.mirrors.newMirror = s.newMirror
 
+	s.filled = make(chan struct{}, 1)
 	s.feed.changed = make(chan struct{}, 1)
 	s.dirtied = make(chan struct{}, 1)
 	for _, x := range s.shelves() {
@@ -115,6 +118,9 @@ func New(server string, now func() time.Time, timeout time.Duration, keeps bool)
 func (s *Store) shelves() []*shelf {
 	return []*shelf{&s.shelf, &s.inherited, &s.copies, &s.late.labels}
 }
+
+// predictionShelves returns all shelves except that of the labels.
+func (s *Store) predictionShelves() []*shelf { return []*shelf{&s.shelf, &s.inherited, &s.copies} }
 
 // Key is the part of an id that a store reads. The server's name does not matter, since a server may restart
 // with another address. No entry has the zero key.
@@ -152,7 +158,7 @@ const (
 // Open loads the entries in dir and its siblings, and stores new entries there. It must be called after the journal's
 // replay, which may clear the store.
 func (s *Store) Open(dir string, log *slog.Logger) error {
-	defer wait.Wake(s.added)
+	defer s.announceEntries()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := s.now().UnixNano()
@@ -162,9 +168,11 @@ func (s *Store) Open(dir string, log *slog.Logger) error {
 		return fmt.Errorf("read the predictions that wait for labels: %w", errors.Join(err, s.close()))
 	}
 
-	s.disk.limitTimes(now)
-	s.inherited.disk.limitTimes(now)
-	s.copies.disk.limitTimes(now)
+	s.outage.movedAt = now
+	for _, x := range s.predictionShelves() {
+		s.outage.moved = max(s.outage.moved, x.disk.restoreAges(now))
+	}
+	s.saveAges(now, s.outage.savedPaused)
 	s.late.labels.disk.retainLabels(now-int64(s.timeout), now)
 	for _, id := range s.late.replayed {
 		s.finish(id)
@@ -177,6 +185,7 @@ func (s *Store) Close() error {
 	err := errors.Join(s.mirrors.close(), s.Sync())
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.saveAges(s.now().UnixNano(), true)
 	return errors.Join(err, s.close())
 }
 
@@ -185,7 +194,10 @@ func (s *Store) close() error {
 }
 
 // oldest returns the time, in nanoseconds since 1970, up to which entries are overdue.
-func (s *Store) oldest() int64 { return s.now().UnixNano() - int64(s.timeout) }
+func (s *Store) oldest() int64 { return s.oldestAt(s.now().UnixNano()) }
+
+// oldestAt is like oldest for the latest result of now.
+func (s *Store) oldestAt(now int64) int64 { return now - int64(s.outage.pending+s.timeout) }
 
 // state is what has happened to an entry.
 type state byte
@@ -231,12 +243,15 @@ func (s *Store) Take(id string) (Entry, error) {
 	return Entry{}, ErrUnknown
 }
 
-// Peek returns the entry with an id, even if it is overdue. The caller must not modify the entry.
+// Peek returns the entry with an id, even if it is overdue. The caller must not modify the entry. Its time is when the
+// answer was given, or earlier if there has been an outage since.
 func (s *Store) Peek(id string) (Entry, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.now() // corrects Entry.At if the wall clock has jumped
-	return s.find(id, never, fresh)
+	e, found := s.find(id, never, fresh)
+	e.At = s.outage.earliestTime(e)
+	return e, found
 }
 
 const copyPrefix = "copy-"
@@ -246,6 +261,7 @@ func CopyID(id string) string { return copyPrefix + wire.PredictionKey(id) }
 
 // Copy keeps this model's answer to a prediction that another model has made with an id.
 func (s *Store) Copy(id string, e Entry) {
+	defer s.announceEntries()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.copies.adopt(KeyOf(id), e, s.now().UnixNano(), s.timeout)
@@ -356,4 +372,7 @@ func (s *Store) Status(set func(key, value string)) {
 	set("predictions_waiting", strconv.Itoa(s.count()+s.inherited.count()))
 	set("predictions_expired", strconv.Itoa(s.lost.expired))
 	set("predictions_displaced", strconv.Itoa(s.lost.displaced))
+	if !s.empty() && s.inOutage(s.now()) {
+		set("predictions_paused", "true")
+	}
 }

@@ -49,7 +49,7 @@ func (b *harness) restart() {
 }
 
 func (b *harness) files() (paths []string) {
-	paths, _ = filepath.Glob(filepath.Join(b.dir, "*"))
+	paths, _ = filepath.Glob(filepath.Join(b.dir, "0*"))
 	return paths
 }
 
@@ -107,6 +107,7 @@ func TestEachEntryEndsOnce(t *testing.T) {
 			case x < 99:
 				b.at = b.at.Add(time.Duration(random.IntN(600)) * time.Second)
 			default:
+				b.saveAges(b.now().UnixNano(), true)
 				expired += b.lost.expired
 				b.restart()
 			}
