@@ -97,7 +97,7 @@ func newCluster(o *Options, svc *service.Service) *cluster {
 	c.member = member.New(member.Options{
 		Store: manifest.Store{Coordinator: c.coordinator, Type: o.Type, Name: o.Name}, Hosts: o.Coordinator, Identity: c.self,
 		Epochs: !o.CompatibilityMode && o.Mixer == mix.LinearMixer, Dir: o.State, Explicit: !o.DefaultState, Log: o.Log,
-		Machine: cmp.Or(o.Machine, o.Addr), Now: o.Now,
+		Machine: cmp.Or(o.Machine, o.Addr), OneCopy: o.OneCopy, Now: o.Now,
 	})
 	c.holders = holders.New(c.member)
 	return c
@@ -402,6 +402,9 @@ func (c *cluster) status(set func(key, value string)) {
 	set("connected_zookeeper", c.coordinator.Endpoint())
 	if id := c.member.Server().ID; id != "" {
 		set("server_id", id)
+	}
+	if c.holders.Exist() {
+		set("copies", "2")
 	}
 	if cause := c.watchdog.Withdrawn(); cause != "" {
 		set("withdrawn", cause)

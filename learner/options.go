@@ -85,6 +85,8 @@ type Options struct {
 
 	// Sync says which failures an acknowledged update survives. By default, it survives a power failure.
 	Sync durable.Sync
+	// OneCopy is set if the server acknowledges updates that no other machine of its cluster has.
+	OneCopy bool
 	// CheckpointPeriod is the time between checkpoints in State. Zero means five minutes.
 	CheckpointPeriod time.Duration
 

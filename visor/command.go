@@ -92,7 +92,7 @@ func (o *Options) shouldRestartForNewOptions(s *serverSpec) bool {
 		return ""
 	}
 	now := o.commandLine(s)
-	return slices.ContainsFunc([]string{"--sync", "--memory", "--plain", "--audit", "-d"}, func(option string) bool {
+	return slices.ContainsFunc([]string{"--sync", "--copies", "--memory", "--plain", "--audit", "-d"}, func(option string) bool {
 		return value(s.Args, option) != value(now, option)
 	})
 }

@@ -32,6 +32,9 @@ const (
 	NotEvaluatedText = `evaluation is off: the configuration has "evaluate": false`
 	DeniedText       = "access denied: "
 
+	// NoSecondMachine is the reason in ReadOnly for an update whose servers on other machines are away.
+	NoSecondMachine = "no second machine can store the update"
+
 	// NotExecuted ends an error that begins with NotLearningText if the call has had no effect.
 	NotExecuted = "; the call was not executed"
 	// Partial ends the error of an update that servers other than the one that failed may have executed.

@@ -52,7 +52,7 @@ type server struct {
 	callTimeout, maxModels     int
 	maxModel                   string
 	modelSize                  int64 // the maximum size of the model
-	state, sync                string
+	state, sync, copies        string
 	keepEvery, keepFor         string
 	acceptLoss, replaceConfig  bool
 	stateDir                   string          // the state directory that is used; empty if there is none
@@ -226,6 +226,7 @@ func (r *server) newServer() (*learner.Server, error) {
 		DefaultState: r.defaultDir,
 		AgentState:   r.agentState,
 		Sync:         durable.Sync(r.sync),
+		OneCopy:      r.copies == oneCopy,
 		Checkpoint:   startCheckpoint,
 
 		Coordinator:       r.location.String(),

@@ -15,11 +15,16 @@ import (
 // noState is the value of --state for servers that keep nothing.
 const noState = "none"
 
+// The values of --copies.
+const oneCopy, twoCopies = "1", "2"
+
 // declareState declares the options to keep what a server learns.
 func (r *server) declareState(o *option.Set) {
 	o.StringVar(&r.state, "state", 0, "directory in which the server keeps all that it learns, to continue after a restart, or none; with --cluster, there is one by default", "")
 	o.StringVar(&r.sync, "sync", 0, "what answered calls survive with a state directory: process (kill -9), second or always (power failures)",
 		string(durable.Always), string(durable.Process), string(durable.Second), string(durable.Always))
+	o.StringVar(&r.copies, "copies", 0, "how many machines must have an update before it is answered, if the model has several: 2, or 1 to keep learning alone",
+		twoCopies, oneCopy, twoCopies)
 	o.BoolVar(&r.acceptLoss, "accept_loss", 0, "let the cluster continue with the newest model that is left, although its servers had more on disk before")
 }
 

@@ -24,7 +24,7 @@ func (m Manifest) Locate(registered Servers) Manifest {
 			return m
 		}
 		// The session of an earlier process can outlast a server's move to another address.
-		if m.Roster[s.ID] == s.Member() {
+		if m.Roster[s.ID].Address == s.Identity.Addr() {
 			machines[s.ID] = s.Machine
 		}
 	}

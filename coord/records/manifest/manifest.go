@@ -85,6 +85,10 @@ const (
 type Member struct {
 	Address string `json:"address"` // the member's last known host:port
 	Disk    bool   `json:"disk"`    // whether it has a state directory
+
+	// These fields are as in Server. They can be missing until the member runs again.
+	Machine string `json:"machine,omitempty"`
+	OneCopy bool   `json:"one_copy,omitempty"`
 }
 
 // Admits reports whether servers may use a model.

@@ -19,12 +19,16 @@ type Server struct {
 	Disk     bool           `json:"disk"`
 	// Machine is equal for servers that fail together.
 	Machine string `json:"machine,omitempty"`
+	// OneCopy is set if the server acknowledges updates that no other machine has.
+	OneCopy bool `json:"one_copy,omitempty"`
 	// Release is the version of the server's program. Peers refuse to run beside one that is too old.
 	Release string `json:"release,omitempty"`
 }
 
 // Member returns the server's entry in the roster.
-func (s Server) Member() Member { return Member{Address: s.Identity.Addr(), Disk: s.Disk} }
+func (s Server) Member() Member {
+	return Member{Address: s.Identity.Addr(), Disk: s.Disk, Machine: s.Machine, OneCopy: s.OneCopy}
+}
 
 // parseAddress is the inverse of coord.Identity.Addr.
 func parseAddress(address string) (id coord.Identity, ok bool) {

@@ -31,6 +31,7 @@ type Options struct {
 	Hosts    string // the hosts of the coordination service
 	Identity coord.Identity
 	Machine  string // see manifest.Server
+	OneCopy  bool   // see manifest.Server
 	// Epochs is set if the server supports manifests. Otherwise, it has no id and only uses
 	// legacy records, as in ZooKeeper clusters.
 	Epochs   bool
@@ -90,7 +91,9 @@ func (m *Member) newCard(service string) card {
 func (m *Member) Server() manifest.Server {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return manifest.Server{Identity: m.Identity, ID: m.card.ID, Disk: m.Dir != "", Machine: m.Machine, Release: version.Program}
+	return manifest.Server{
+		Identity: m.Identity, ID: m.card.ID, Disk: m.Dir != "", Machine: m.Machine, OneCopy: m.OneCopy, Release: version.Program,
+	}
 }
 
 // Cached returns the manifest that was read last. It does not wait.

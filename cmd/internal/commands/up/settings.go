@@ -84,6 +84,7 @@ func newSettings() *settings {
 		{lapsing, &cli.StringFlag{Name: "http_origins", Usage: "web pages that may call the gateway: `https://HOST:PORT,...`", Destination: &s.agent.HTTPOrigins}},
 		{remembered, &cli.StringFlag{Name: "audit", Usage: "`FILE` to record administrators' commands and calls, and refusals, in" + untilReset, Destination: &s.agent.Audit}},
 		{ofServers, &cli.StringFlag{Name: "sync", Usage: "what answered updates survive on this machine: process (kill -9), second or always (power failures); remembered", DefaultText: "always", Destination: new(string)}},
+		{ofServers, &cli.StringFlag{Name: "copies", Usage: "how many machines must have an update before this one answers it: 2, or 1 to keep learning alone; remembered", DefaultText: "2", Destination: new(string)}},
 		{lapsing, &cli.StringFlag{Name: "server_memory", Usage: "the `SIZE` of the memory for each server, such as 2GB or 30%; its model may have about a third; default: the machine's", Destination: &s.serverMemory}},
 		{ofProcess, &cli.StringFlag{Name: "log_file", Usage: "`FILE` to log to, or - for standard output; default: log in DIR", Destination: &s.log}},
 		{ofProcess, &cli.StringFlag{Name: "log_format", Usage: "text or json", Value: "text", Destination: &s.agent.LogFormat}},
