@@ -36,6 +36,23 @@ func (c *cluster) Covered(others []string) bool {
 	return p == nil || p.Covered(func(id string) bool { return id == c.ServerID() || slices.Contains(others, id) })
 }
 
+// Replicated implements engine.Ring.
+func (c *cluster) Replicated(on ...engine.Peer) bool {
+	p := c.handover.Placement()
+	if p == nil {
+		return true
+	}
+
+	addrs := make([]string, len(on))
+	for i, peer := range on {
+		addrs[i] = peer.Addr
+		if peer.Self {
+			addrs[i] = c.self.Addr()
+		}
+	}
+	return p.Replicated(addrs...)
+}
+
 // Machine implements engine.Ring. It returns the name of the machine on which the given server runs, or "" if the
 // ring does not record that.
 func (c *cluster) Machine(of engine.Peer) string {

@@ -117,7 +117,7 @@ func TestUpdateGoesPastAnOwner(t *testing.T) {
 	})
 }
 
-// A proxy that reaches only one of three active machines is probably cut off with it, and acknowledges no update.
+// A proxy that reaches only one of three machines acknowledges no update.
 func TestStrandedUpdateFails(t *testing.T) {
 	nettest.Simulate(t, func(t *testing.T) {
 		client, servers := setupManaged(t)
@@ -133,8 +133,9 @@ func TestStrandedUpdateFails(t *testing.T) {
 	})
 }
 
-// The last machine acknowledges updates once the servers of the others are no longer active.
-func TestLastMachineAcknowledgesUpdates(t *testing.T) {
+// Nor does it when the other machines' servers have lost their sessions. Once it knows that they are away, it refuses updates
+// before any server executes them.
+func TestLastMachineRefusesUpdates(t *testing.T) {
 	nettest.Simulate(t, func(t *testing.T) {
 		c := coordtest.NewFake().Open()
 		client, servers := setupManagedOn(t, c)
@@ -145,8 +146,18 @@ func TestLastMachineAcknowledgesUpdates(t *testing.T) {
 			}
 		}
 
-		if _, err := client.CallArgs(t.Context(), "clear_row", "c", managedKey); err != nil {
-			t.Error(err)
+		if _, err := client.CallArgs(t.Context(), "clear_row", "c", managedKey); err == nil {
+			t.Error("an update with one copy is acknowledged")
+		}
+		executed := servers[0].received("clear_row")
+
+		began := time.Now()
+		_, err := client.CallArgs(t.Context(), "clear_row", "c", managedKey)
+		if took := time.Since(began); !outcome.Has(err, outcome.ReadOnly) || took > time.Second {
+			t.Errorf("after %v, the next update returns %v", took, err)
+		}
+		if servers[0].received("clear_row") != executed {
+			t.Error("a refused update was executed")
 		}
 	})
 }

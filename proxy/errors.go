@@ -2,6 +2,7 @@ package proxy
 
 import (
 	"errors"
+	"fmt"
 	"strconv"
 	"syscall"
 
@@ -14,9 +15,11 @@ import (
 
 // Errors for clients. Scripts look for these texts.
 var (
-	errConnect        error = outcome.ProxyConnect
-	errStopping             = errors.New(service.NotReady + ": the proxy is stopping")
-	errMethodNotFound error = outcome.ProxyNoMethod
+	errConnect         error = outcome.ProxyConnect
+	errStopping              = errors.New(service.NotReady + ": the proxy is stopping")
+	errNoSecondMachine       = outcome.ReadOnly.With(outcome.NoSecondMachine)
+	errNoSecondCopy          = fmt.Errorf("%w: only one machine has it", outcome.Unconfirmed)
+	errMethodNotFound  error = outcome.ProxyNoMethod
 )
 
 func errNoServer(name []byte) error {

@@ -32,6 +32,9 @@ type Ring interface {
 	// Covered reports whether this server and the members with the given ids have copies of the data of all remaining members.
 	Covered(others []string) bool
 
+	// Replicated reports whether an update of a key may be acknowledged once the given servers have it.
+	Replicated(on ...Peer) bool
+
 	// Machine returns the name of a server's machine, or "" if the ring does not record it.
 	Machine(of Peer) string
 
@@ -54,6 +57,7 @@ func (Unrecorded) ServerID() string                              { return "" }
 func (Unrecorded) Identify(_ Peer, stated string) (string, bool) { return stated, true }
 func (Unrecorded) Members() int                                  { return 0 }
 func (Unrecorded) Covered([]string) bool                         { return true }
+func (Unrecorded) Replicated(...Peer) bool                       { return true }
 func (Unrecorded) Machine(Peer) string                           { return "" }
 func (Unrecorded) Direct([]byte) bool                            { return false }
 func (Unrecorded) Strays() bool                                  { return false }

@@ -6,11 +6,9 @@ package bypass
 
 import (
 	"context"
-	"slices"
 	"sync"
 	"time"
 
-	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/records/manifest"
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
@@ -22,8 +20,6 @@ const (
 	noticeTime = LeaseTime + 250*time.Millisecond
 	// patience is how long an update waits for the coordination service, which is unreachable from an isolated machine.
 	patience = 2 * time.Second
-	// isolatedTime is how long updates skip that wait after the service has failed to answer. By then, the session has expired.
-	isolatedTime = 10 * time.Second
 
 	// recordLimit ends the attempts to record a bypass, and retryPause is the time between them.
 	recordLimit = time.Minute
@@ -36,9 +32,8 @@ type Recorder struct {
 	// Spawn runs a function in a goroutine, with a context that is canceled when the process stops.
 	Spawn func(func(context.Context))
 
-	mu       sync.Mutex
-	notices  map[string]*Notice // the latest notice for each owner, by the owner's id
-	isolated time.Time          // when the coordination service has last failed to answer
+	mu      sync.Mutex
+	notices map[string]*Notice // the latest notice for each owner, by the owner's id
 }
 
 // Notice tracks the recording of one owner's bypass in the manifest.
@@ -68,7 +63,7 @@ func (r *Recorder) Record(routed *manifest.Placement, addr string) *Notice {
 	}
 
 	n := &Notice{absence: now, deadline: time.Now(), known: make(chan struct{})}
-	if r.connected() {
+	if r.Store.Coordinator.Session().Valid {
 		n.deadline = n.deadline.Add(patience)
 	}
 	if r.notices == nil {
@@ -109,47 +104,4 @@ func (n *Notice) Await(ctx context.Context) {
 	if left := time.Until(n.deadline); left > 0 {
 		wait.Within(ctx, n.known, left)
 	}
-}
-
-// Stranded reports whether an update that only one machine has executed must not be acknowledged. unreached has the addresses of
-// the servers that it missed. If those are active on at least two machines, the fault is on this side: the servers with the
-// update are about to withdraw, and the others would answer without it.
-func (r *Recorder) Stranded(ctx context.Context, routed *manifest.Placement, unreached []string) bool {
-	r.mu.Lock()
-	connected := r.connected()
-	r.mu.Unlock()
-	if !connected || !OnSeveralMachines(routed, unreached) {
-		return false
-	}
-
-	limited, cancel := context.WithTimeout(ctx, patience)
-	defer cancel()
-	actives, err := coord.FetchNodes(limited, r.Store.Coordinator, coord.ActivesPath(r.Store.Type, r.Store.Name))
-	if ctx.Err() != nil {
-		return true
-	}
-	if err != nil {
-		r.mu.Lock()
-		defer r.mu.Unlock()
-		r.isolated = time.Now()
-		return false
-	}
-
-	var running []string
-	for _, id := range actives {
-		if slices.Contains(unreached, id.Addr()) {
-			running = append(running, id.Addr())
-		}
-	}
-	return OnSeveralMachines(routed, running)
-}
-
-// connected reports whether the coordination service is worth waiting for. The caller holds the lock.
-func (r *Recorder) connected() bool {
-	return r.Store.Coordinator.Session().Valid && time.Since(r.isolated) >= isolatedTime
-}
-
-// OnSeveralMachines reports whether the members at addrs are on more than one machine.
-func OnSeveralMachines(p *manifest.Placement, addrs []string) bool {
-	return slices.ContainsFunc(addrs, func(addr string) bool { return p.MachineAt(addr) != p.MachineAt(addrs[0]) })
 }

@@ -126,35 +126,3 @@ func TestBypassDuringAnOutage(t *testing.T) {
 		})
 	}
 }
-
-func TestStranded(t *testing.T) {
-	type servers = manifest.Servers
-	for name, test := range map[string]struct {
-		unreached, active servers
-		outage, want      bool
-	}{
-		"two machines are active":      {unreached: servers{ownerA, ownerC}, active: owners, want: true},
-		"one of them has failed":       {unreached: servers{ownerA, ownerC}, active: servers{ownerA, ownerB}},
-		"others than these are active": {unreached: servers{ownerA, ownerC}, active: servers{ownerB, ownerC}},
-		"they share a machine":         {unreached: servers{ownerA, ownerB}, active: owners},
-		"the service is away":          {unreached: servers{ownerA, ownerC}, active: owners, outage: true},
-	} {
-		inCluster(t, func(c *cluster) {
-			for _, s := range test.active {
-				_, err := c.client.Create(c.Context(), coord.ActivePath("graph", "m", s.Identity), nil, coord.Ephemeral)
-				c.must(err)
-			}
-			if test.outage {
-				c.client.Cut()
-			}
-
-			var unreached []string
-			for _, s := range test.unreached {
-				unreached = append(unreached, s.Identity.Addr())
-			}
-			if got := c.Stranded(c.Context(), c.routed, unreached); got != test.want {
-				c.Errorf("%s: got %t, want %t", name, got, test.want)
-			}
-		})
-	}
-}

@@ -1,8 +1,11 @@
 package anomaly
 
 import (
+	"context"
 	"fmt"
 	"strconv"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/rpc/datum"
@@ -14,8 +17,7 @@ const owners = 2
 
 // add stores a datum under a new id and returns [id, score]. In a cluster, the row is stored on the
 // owners of the id, and the first owner computes the score. If the first owner fails, the datum is
-// not stored, and the call fails. If another owner fails, the row has one replica fewer until the
-// next MIX.
+// not stored, and the call fails. If another owner fails, a stand-in gets its replica.
 //
 // The model is never locked while another server is called, and the method called there calls no
 // other server.
@@ -102,25 +104,34 @@ func (a *Anomaly) addAtOwners(c *engine.Call, s *call, encoded mpack.Reader) (sc
 	if err != nil {
 		return 0, err
 	}
+	if !a.peers.Replicated(owners...) {
+		return 0, engine.ErrNoSecondMachine
+	}
 	object, err := encoded.Object()
 	if err != nil {
 		return 0, err
 	}
+
 	id := mpack.AppendRaw(nil, s.id)
-	for i, o := range owners {
-		var got float64
-		if o.Self {
-			c.Instead(a.Model.adding(), id, object)
-			got, err = a.addHere(c, s)
-		} else {
-			got, err = a.addThere(c, o, id, object)
+	addAt := func(ctx context.Context, o engine.Peer) (float64, error) {
+		if !o.Self {
+			return a.addThere(ctx, o, id, object)
 		}
+		c.Instead(a.Model.adding(), id, object)
+		return a.addHere(c, s)
+	}
+	for i, o := range owners {
+		got, err := addAt(c.Context, o)
 		switch {
 		case err == nil && i == 0:
 			score = got
 		case err == nil:
 		case i > 0:
 			a.log.Warn(fmt.Sprintf("cannot create %dth replica (%s): %s", i, err, o.Addr))
+			return score, engine.CopyToStandIn(c.Context, a.peers, s.id, owners[0], o, func(ctx context.Context, standIn engine.Peer) error {
+				_, err := addAt(ctx, standIn)
+				return err
+			})
 		case o.Self:
 			return 0, err
 		default:
@@ -131,8 +142,8 @@ func (a *Anomaly) addAtOwners(c *engine.Call, s *call, encoded mpack.Reader) (sc
 }
 
 // addThere adds the datum on another server.
-func (a *Anomaly) addThere(c *engine.Call, o engine.Peer, id, object []byte) (float64, error) {
-	answer, err := a.peers.Call(c.Context, o, a.Model.adding(), id, object)
+func (a *Anomaly) addThere(ctx context.Context, o engine.Peer, id, object []byte) (float64, error) {
+	answer, err := a.peers.Call(ctx, o, a.Model.adding(), id, object)
 	if err != nil {
 		return 0, err
 	}
@@ -145,18 +156,28 @@ func (a *Anomaly) addThere(c *engine.Call, o engine.Peer, id, object []byte) (fl
 }
 
 // addBulk stores a list of data under new ids with a single update, and returns the ids of the
-// stored rows. In a cluster, they are only on this server until the next MIX.
+// stored rows. In a cluster, they are on this server and on one of another machine until the next MIX.
 func (a *Anomaly) addBulk(c *engine.Call) error {
 	n, err := c.Args.ArrayHeader()
 	if err != nil {
 		return err
 	}
-	data := make([]datum.Datum, n)
+	data, encoded := make([]datum.Datum, n), make([][]byte, n)
 	for i := range data {
+		rest := c.Args.Rest()
 		if err := data[i].Decode(&c.Args); err != nil {
 			return err
 		}
+		encoded[i] = rest[:len(rest)-c.Args.Len()]
 	}
+
+	needsCopies := a.peers != nil && !c.Replaying() && !a.peers.Replicated(engine.Peer{Self: true})
+	if needsCopies {
+		if err := engine.CheckSecondMachine(c.Context, a.peers, nil); err != nil {
+			return err
+		}
+	}
+
 	ids, list := make([][]byte, n), make([]*sample, n)
 	for i := range ids {
 		if ids[i], err = a.newID(c, nil); err != nil {
@@ -173,6 +194,9 @@ func (a *Anomaly) addBulk(c *engine.Call) error {
 	a.begin(c, nil)
 	stored, err := a.Model.addAll(ids, list)
 	c.Unlock()
+	if err == nil && needsCopies {
+		err = a.copyRows(c.Context, stored, ids, encoded)
+	}
 	if err != nil {
 		return err
 	}
@@ -181,4 +205,28 @@ func (a *Anomaly) addBulk(c *engine.Call) error {
 		c.Out = mpack.AppendRaw(c.Out, ids[i])
 	}
 	return nil
+}
+
+// concurrentCopies is how many rows of a list are copied at a time, so that they share the other server's syncs.
+const concurrentCopies = 32
+
+// copyRows gives the rows with the indexes in stored to servers of other machines.
+func (a *Anomaly) copyRows(ctx context.Context, stored []int, ids, encoded [][]byte) error {
+	// The context must not be the call's own, whose thread only one goroutine may give up.
+	detached, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	defer context.AfterFunc(ctx, cancel)()
+
+	calls, detached := errgroup.WithContext(detached)
+	calls.SetLimit(concurrentCopies)
+	for _, i := range stored {
+		send := func(ctx context.Context, to engine.Peer) error {
+			_, err := a.addThere(ctx, to, mpack.AppendRaw(nil, ids[i]), encoded[i])
+			return err
+		}
+		calls.Go(func() error {
+			return engine.CopyToStandIn(detached, a.peers, ids[i], engine.Peer{Self: true}, engine.Peer{}, send)
+		})
+	}
+	return calls.Wait()
 }

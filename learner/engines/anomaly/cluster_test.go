@@ -197,7 +197,7 @@ func TestListsStay(t *testing.T) {
 }
 
 // noIDs is a cluster that cannot generate ids.
-type noIDs struct{ engine.Peers }
+type noIDs struct{ engine.Alone }
 
 func (noIDs) NextID(context.Context, uint64) (uint64, error) {
 	return 0, errors.New("Failed to create id")

@@ -18,6 +18,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/vectors"
 	"github.com/jubatus/jubatus-go/rpc/datum"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
+	"github.com/jubatus/jubatus-go/rpc/outcome"
 	"github.com/jubatus/jubatus-go/rpc/wire"
 )
 
@@ -177,7 +178,11 @@ func (t *tailsEngine) forward(c *engine.Call, s *tailsCall, encoded mpack.Reader
 	if key == nil {
 		return 0, false, err
 	}
-	if score, learned, err = t.addAtOwner(c.Context, key, s.id, encoded); err != nil {
+	score, learned, err = t.addAtOwner(c.Context, key, s.id, encoded)
+	switch {
+	case errors.Is(err, engine.ErrUnconfirmed): // learning the point here could count it twice
+		return 0, false, err
+	case err != nil:
 		t.log.Warn(fmt.Sprintf("learned a point of a series on this server instead: %s", err))
 	}
 	return score, learned, nil
@@ -192,9 +197,12 @@ func (t *tailsEngine) newID(c *engine.Call) (uint64, error) {
 	return t.ids.next(c.Context, t.peers)
 }
 
-// patience is how long to wait for another server to learn or score a point. A server that does not
-// answer is not called again until avoidance has passed.
+// patience is how long another server may take to learn or score a point. A slower one is not called again until avoidance has
+// passed.
 const patience, avoidance = time.Second, 5 * time.Second
+
+// forwardLimit is how long a call waits for the server to which it has sent a point. No other one may learn that point.
+const forwardLimit = 8 * time.Second
 
 // isSilent reports whether a server has recently failed to answer.
 func (t *tailsEngine) isSilent(p engine.Peer) bool {
@@ -203,9 +211,9 @@ func (t *tailsEngine) isSilent(p engine.Peer) bool {
 }
 
 // addAtOwner sends a datum to the owner of key for learning, unless this server is the owner.
-// encoded is at the start of the encoded datum.
+// encoded is at the start of the encoded datum. The error is engine.ErrUnconfirmed if the owner may have learned it.
 func (t *tailsEngine) addAtOwner(ctx context.Context, key []byte, id uint64, encoded mpack.Reader) (score float64, learned bool, err error) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, forwardLimit)
 	defer cancel()
 	owners, err := t.peers.Owners(ctx, key, 1)
 	if err != nil || owners[0].Self {
@@ -218,9 +226,16 @@ func (t *tailsEngine) addAtOwner(ctx context.Context, key []byte, id uint64, enc
 	if err != nil {
 		return 0, false, err
 	}
+
+	avoid := func() { t.silent.Store(owners[0].ID, t.now().Add(avoidance)) }
+	slow := time.AfterFunc(patience, avoid)
 	answer, err := t.peers.Call(ctx, owners[0], "overwrite", appendID(nil, id), object)
+	slow.Stop()
 	if err != nil {
-		t.silent.Store(owners[0].ID, t.now().Add(avoidance))
+		avoid()
+		if outcome.Of(err).Effect == outcome.UnknownEffect {
+			return 0, false, fmt.Errorf("%w: %s: %v", engine.ErrUnconfirmed, owners[0].Addr, err)
+		}
 		return 0, false, fmt.Errorf("%s: %w", owners[0].Addr, err)
 	}
 	r := mpack.NewReader(answer)

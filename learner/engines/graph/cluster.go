@@ -20,7 +20,7 @@ const askTimeout = 2 * time.Second
 
 // A new node gets an id that is never used again. It is then created on the first of its owners and
 // after that on the others. If the first owner fails, so does the call, and the node is removed
-// from there if possible. If another one fails, a stand-in gets its replica if possible. An edge is
+// from there if possible. If another one fails, a stand-in gets its replica. An edge is
 // created on the server that was called and then on the other owners of its source.
 //
 // If a server lacks a node or an edge, after such a failure or because the ring has changed, it
@@ -141,17 +141,14 @@ func (g *Graph) handleCreateNode(c *engine.Call) error {
 		return err
 	}
 	name := strconv.FormatUint(id, 10)
-	owners, err := g.peers.Owners(c.Context, []byte(name), replicas)
+	owners, err := g.ownersForUpdate(c, []byte(name))
 	if err != nil {
 		return err
 	}
 	argument := mpack.AppendRaw(nil, name)
 	for i, o := range owners {
 		if o.Self {
-			c.Lock()
-			c.Instead("create_node_here", argument)
-			g.newNode(id)
-			c.Unlock()
+			g.createOwnNode(c, id, argument)
 			continue
 		}
 		_, err := g.peers.Call(c.Context, o, "create_node_here", argument)
@@ -160,7 +157,7 @@ func (g *Graph) handleCreateNode(c *engine.Call) error {
 		}
 		if i > 0 {
 			g.logMissing(i, o, err)
-			if err := g.copyToStandIn(c, []byte(name), id, owners, o, err); err != nil {
+			if err := g.copyEmptyNode(c, name, id, argument, owners[0], o); err != nil {
 				return err
 			}
 			continue
@@ -176,6 +173,14 @@ func (g *Graph) handleCreateNode(c *engine.Call) error {
 	}
 	c.Out = mpack.AppendRaw(c.Out, name)
 	return nil
+}
+
+// createOwnNode creates a node on this server during a call of create_node. argument is its encoded name.
+func (g *Graph) createOwnNode(c *engine.Call, id uint64, argument []byte) {
+	c.Lock()
+	defer c.Unlock()
+	c.Instead("create_node_here", argument)
+	g.newNode(id)
 }
 
 // logMissing logs that server i did not receive its replica.
@@ -236,7 +241,7 @@ func (g *Graph) handleCreateEdge(c *engine.Call) error {
 	if e.id, err = g.newID(c); err != nil {
 		return err
 	}
-	owners, err := g.peers.Owners(c.Context, v.source, replicas)
+	owners, err := g.ownersForUpdate(c, v.source)
 	if err != nil {
 		return err
 	}
@@ -259,7 +264,7 @@ func (g *Graph) handleCreateEdge(c *engine.Call) error {
 		}
 		if _, err := g.peers.Call(c.Context, o, "create_edge_here", id, value); err != nil {
 			g.logMissing(i, o, err)
-			if err := g.copyToStandIn(c, v.source, e.source, owners, o, err); err != nil {
+			if err := g.copyWithEdges(c, v.source, e.source, o, err); err != nil {
 				return err
 			}
 		}

@@ -106,7 +106,7 @@ func TestClusterRefusesPartialAnswers(t *testing.T) {
 		!strings.Contains(failure, "only 1 of 3 servers answer") {
 		t.Errorf("a read fails with %q", failure)
 	}
-	if _, failure := x.servers[0].try("create_edge", "ann", list{goldentest.Map{}, "ann", "cy"}); !strings.HasPrefix(failure, errUnconfirmed.Error()) {
+	if _, failure := x.servers[0].try("create_edge", "ann", list{goldentest.Map{}, "ann", "cy"}); !strings.HasPrefix(failure, engine.ErrUnconfirmed.Error()) {
 		t.Errorf("an update fails with %q", failure)
 	}
 	x.down = nil

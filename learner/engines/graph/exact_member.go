@@ -181,7 +181,7 @@ func (m *member) createEdge(c *engine.Call, e record) (id uint64, err error) {
 // again, because a call that is retried gets another id.
 func (m *member) create(c *engine.Call, list []record) error {
 	err := m.replicate(c, list)
-	if err != nil {
+	if err != nil && !errors.Is(err, engine.ErrNoSecondMachine) {
 		m.put(c, m.stamp(c, list[len(list)-1].removal()), nil)
 	}
 	return err
@@ -214,6 +214,9 @@ func (m *member) replicate(c *engine.Call, list []record) error {
 			return err
 		}
 	}
+	if !m.env.Peers.Replicated(candidates[0]...) {
+		return engine.ErrNoSecondMachine
+	}
 	running := len(candidates[0])
 	machines := engine.Machines(m.env.Peers, candidates[0]...)
 
@@ -244,8 +247,8 @@ func (m *member) replicate(c *engine.Call, list []record) error {
 		}
 
 		separate := machines == 0 || enoughCopies(engine.Machines(m.env.Peers, holders[i]...), machines)
-		if !separate || !enoughCopies(len(holders[i]), running) {
-			return errors.Join(errUnconfirmed, failure)
+		if !separate || !enoughCopies(len(holders[i]), running) || !m.env.Peers.Replicated(holders[i]...) {
+			return errors.Join(engine.ErrUnconfirmed, failure)
 		}
 	}
 	return nil
@@ -262,8 +265,6 @@ func (m *member) nextHolders(holders, candidates []engine.Peer) []engine.Peer {
 	spread.ByMachine(all, func(p engine.Peer) string { return m.env.Peers.Machine(p) })
 	return all[len(holders):min(replicas, len(all))]
 }
-
-var errUnconfirmed = errors.New("too few servers have confirmed the update, which may or may not take effect")
 
 // send merges records into a server's ledger.
 func (m *member) send(c *engine.Call, to engine.Peer, list []record) error {

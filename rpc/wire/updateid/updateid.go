@@ -53,6 +53,14 @@ func (t Tag) Append(out []byte) []byte {
 	return mpack.AppendRaw(out, b[:])
 }
 
+// AppendTo appends params to dst, with the tag in place of any surplus arguments. declared is as for Split. dst may be params[:0],
+// because the new header has one byte, and cannot overwrite the arguments.
+func (t Tag) AppendTo(dst, params []byte, declared int) []byte {
+	known, _ := Split(params, declared)
+	dst = mpack.AppendArrayHeader(dst, 1+declared+1)
+	return t.Append(append(dst, known...))
+}
+
 // Read returns the tag at the beginning of some encoded arguments. ok is false if they begin with anything else, which
 // is no error, because servers ignore surplus arguments.
 func Read(args []byte) (t Tag, ok bool) {
