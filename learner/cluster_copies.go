@@ -49,7 +49,10 @@ func (h remoteHolders) Hold(ctx context.Context, addr string, b copies.Batch) (h
 	return new(mpack.NewReader(result)).Uint64()
 }
 
-var errNoHolder = lifecycle.Refusal(service.NotReady + ": it cannot store copies of updates")
+var (
+	errNoHolder     = lifecycle.Refusal(service.NotReady + ": it cannot store copies of updates")
+	errEarlierEpoch = lifecycle.Refusal(service.NotReady + ": the model of these updates was replaced")
+)
 
 // handleHold handles methodHold.
 func (s *Server) handleHold(_ context.Context, req *rpc.Request, out []byte) ([]byte, error) {
@@ -69,6 +72,11 @@ func (s *Server) handleHold(_ context.Context, req *rpc.Request, out []byte) ([]
 	sameCluster := string(name) == s.opts.Name && string(typ) == s.opts.Type
 	if !sameCluster || !s.admission.mayHold() {
 		return nil, errNoHolder
+	}
+
+	// A sender that cannot reach the coordination service must not acknowledge updates that the cluster would set aside.
+	if batch.Epoch < s.cluster.member.Placement().Stamp.Epoch {
+		return nil, errEarlierEpoch
 	}
 
 	has, err := s.model.durable.Hold(batch, s.admission.checkReady)

@@ -143,6 +143,9 @@ func (x *executor) journaledHandler(m *service.Method, h engine.Handler) rpc.Han
 		return replay.Record(x.model.durable, m.Name, x.model.durable.NextCall(), c, h)
 	}))
 	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
+		if err := x.model.durable.CheckHolder(m.Name, req); err != nil {
+			return nil, err
+		}
 		if err := x.model.durable.Begin(req); err != nil {
 			return nil, err
 		}

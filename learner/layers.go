@@ -52,9 +52,13 @@ func (s *Server) layers(mode startMode) []layer {
 		// after it wrap it, so they apply in both cases.
 		forEngineMethods(s.service, s.routingLayer),
 
+		// This layer is outside of the routing layer, so that a change of the ring does not wait for another server's answer.
+		forEngineMethods(s.service, s.copyDirectUpdates),
+
 		// If the model has a default label, this layer delays the learning of explicit labels. It is inside trialLayer,
 		// so that it also applies to the labels that trialLayer passes on.
 		forMethod("label", s.lateLabels.WrapLabel),
+		forEngineMethods(s.service, s.lateLabels.RequireMirror),
 
 		// These two layers read optional arguments at the end of a call. They are inside trialLayer, which first
 		// removes the trial.Request that a proxy may have appended.

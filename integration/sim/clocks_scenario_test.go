@@ -131,11 +131,14 @@ func TestRowsAreSetAgainAfterAClockStepsBack(t *testing.T) {
 }
 
 // The only running server cannot confirm its clock, so the changes of a graph get times from the future, too.
+// withOneCopy lets a server accept updates while the only other one is away.
+func withOneCopy(s *clockSchedule) { s.oneCopy = true }
+
 func TestALoneServerKeepsChangesAfterTheClockIsCorrected(t *testing.T) {
 	t.Parallel()
 	for typ, open := range tables {
 		t.Run(typ, func(t *testing.T) {
-			onThreeClocks(t, typ, func(*clockSchedule) {}, func(s *clockSchedule) {
+			onThreeClocks(t, typ, withOneCopy, func(s *clockSchedule) {
 				s.end(s.machines[0], nil)
 				x := open(s)
 				s.setClock("c", time.Hour)
@@ -156,7 +159,7 @@ func TestALoneServerKeepsChangesAfterTheClockIsCorrected(t *testing.T) {
 
 // The first removal has left a time from the future, and the other owner has a value from between the two.
 func TestALoneServerRemovesRowsAgain(t *testing.T) {
-	onThreeClocks(t, "recommender", func(*clockSchedule) {}, func(s *clockSchedule) {
+	onThreeClocks(t, "recommender", withOneCopy, func(s *clockSchedule) {
 		s.end(s.machines[0], nil)
 		x, want := s.rowTable(), map[string]int{}
 		removeAll := func() {

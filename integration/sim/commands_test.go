@@ -230,11 +230,12 @@ func TestLoadRefusesAnOlderSave(t *testing.T) {
 			withGateways(t, 0, typ, "abc", func(s site) {
 				s.saveThrough("a")
 				s.killHost("b")
-				if typ == "classifier" {
-					s.killHost("c")
-				}
 				s.awaitAbsence()
 				s.change("a")
+				if typ == "classifier" {
+					s.killHost("c")
+					s.awaitAbsence()
+				}
 				latest := s.saveThrough("a")
 				s.compare()
 

@@ -27,6 +27,17 @@ var degradations = []degradation{
 	}},
 	{"a broken link", func(s *schedule, host, other string) { s.cutLink(host, other, dropping) }},
 	{"a one-way link", func(s *schedule, host, other string) { s.network.setFilter(route{other, host}, dropping) }},
+	{"no outbound connections", func(s *schedule, host, _ string) {
+		for _, other := range s.otherHosts(host) {
+			s.network.setFilter(route{host, other}, dropping)
+		}
+	}},
+}
+
+// slowdowns are degradations for which no server has to withdraw.
+var slowdowns = []degradation{
+	{"a slow disk", func(s *schedule, host, _ string) { s.slowDisks(host) }},
+	{"peers with slow disks", func(s *schedule, host, _ string) { s.slowDisks(s.otherHosts(host)...) }},
 }
 
 func (s *schedule) otherHosts(host string) (others []string) {
@@ -58,6 +69,17 @@ func (s *schedule) hangDisks(host string) {
 	}
 }
 
+// slowDisks gives the disks of some hosts a delay that is shorter or longer than the timeouts of copies.
+func (s *schedule) slowDisks(hosts ...string) {
+	delay := []time.Duration{700 * time.Millisecond, 1500 * time.Millisecond, 4 * time.Second}[s.random.IntN(3)]
+	for _, m := range s.machines {
+		if slices.Contains(hosts, m.host) && up(m) && m.free == nil {
+			m.free = disktest.Slow(m.folder, delay)
+			s.filled = true
+		}
+	}
+}
+
 // degrade is the step that gives a random host a random degradation.
 func (s *schedule) degrade() {
 	m := s.pick(up)
@@ -69,7 +91,8 @@ func (s *schedule) degrade() {
 	if others := s.otherHosts(m.host); len(others) > 0 {
 		other = others[s.random.IntN(len(others))]
 	}
-	s.inflict(degradations[s.random.IntN(len(degradations))], m.host, other)
+	all := slices.Concat(degradations, slowdowns)
+	s.inflict(all[s.random.IntN(len(all))], m.host, other)
 }
 
 // degradeAmongAll is degrade while all servers run, and lasts until one may withdraw. Single steps rarely lead there.

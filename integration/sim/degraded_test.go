@@ -13,6 +13,7 @@ import (
 	"github.com/jubatus/jubatus-go/integration/testkit/coordtest"
 	"github.com/jubatus/jubatus-go/integration/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/integration/testkit/nettest"
+	kinds "github.com/jubatus/jubatus-go/rpc/outcome"
 	"github.com/jubatus/jubatus-go/rpc/wire"
 )
 
@@ -352,14 +353,19 @@ func TestEdgesReachTheOtherMachine(t *testing.T) {
 	}
 }
 
-// A gateway whose machine has withdrawn must keep answering the clients that have no other one.
+// A gateway whose machine has withdrawn must keep answering the queries of clients that have no other one.
 func TestAWithdrawnServerAnswersItsOwnGateway(t *testing.T) {
 	withGateways(t, 0, "classifier", "abc", func(s site) {
 		s.closePorts("c", rejecting)
 		s.traffic(6 * time.Second)
 		s.wantWithdrawn("c")
 
-		s.wantService([]string{"c"})
+		if failed := s.readThrough(s.gateways["c"], s.oracle.ids()...); failed > 0 {
+			s.t.Errorf("%d reads have failed", failed)
+		}
+		if err := train.do(s.at(s.gateways["c"]), "refused"); err == nil || kinds.Of(err).Effect != kinds.NoEffect {
+			s.t.Errorf("an update returns %v", err)
+		}
 		level, err := s.at(s.gateways["c"]).get(wire.MethodReadiness)
 		if err != nil || level != int64(wire.Unready) {
 			s.t.Errorf("the gateway's standing is %v, %v", level, err)

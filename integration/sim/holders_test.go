@@ -10,6 +10,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/integration/testkit/coordtest"
 	"github.com/jubatus/jubatus-go/integration/testkit/disktest"
+	"github.com/jubatus/jubatus-go/internal/daemon"
 	"github.com/jubatus/jubatus-go/learner"
 	"github.com/jubatus/jubatus-go/rpc"
 	kinds "github.com/jubatus/jubatus-go/rpc/outcome"
@@ -21,15 +22,7 @@ import (
 // withHolder runs f with a classifier on the host of each letter. They mix only on request, so no MIX makes up for a
 // missing copy.
 func withHolder(t *testing.T, hosts string, f func(t *testing.T, s *schedule)) {
-	withoutServers(t, "classifier", func(s *schedule) {
-		for i, host := range hosts {
-			m := &machine{port: proxyPort + 1 + i, host: string(host), folder: s.newFolder()}
-			s.machines = append(s.machines, m)
-			s.start(m, s.service, func(o *learner.Options) { o.Prompt = false })
-		}
-		time.Sleep(5 * time.Second)
-		f(s.t, s)
-	})
+	withoutMix(t, "classifier", hosts, func(s *schedule) { f(s.t, s) })
 }
 
 // trainFirst trains the first server with a label, and returns how long that has taken.
@@ -85,28 +78,158 @@ func TestTheNextServerReplacesAHolder(t *testing.T) {
 	}
 }
 
-func TestCopiesCatchUpAfterASilence(t *testing.T) {
+// wantRefusal demands that the first server refuses an update at once, and still answers queries.
+func (s *schedule) wantRefusal() {
+	s.t.Helper()
+	began := time.Now()
+	err := train.do(s.at(s.machines[0].addr()), "refused")
+	if took := time.Since(began); !kinds.Has(err, kinds.ReadOnly) || took > 10*latency {
+		s.t.Errorf("after %v, an update returns %v", took, err)
+	}
+	if _, _, err := s.counts(s.machines[0].addr()); err != nil {
+		s.t.Errorf("a query fails: %v", err)
+	}
+	if s.status(s.machines[0])["holder_error"] == "" {
+		s.t.Error("the status does not say why updates are refused")
+	}
+}
+
+func TestNoUpdateSucceedsWithoutItsCopy(t *testing.T) {
+	for name, fault := range map[string]func(s *schedule, holder *machine){
+		"killed":    (*schedule).kill,
+		"paused":    func(s *schedule, holder *machine) { s.end(holder, daemon.ErrPause) },
+		"frozen":    func(_ *schedule, holder *machine) { holder.server.isolate(true) },
+		"hung disk": func(s *schedule, holder *machine) { s.hangDisks(holder.host) },
+		"full disk": func(_ *schedule, holder *machine) { holder.free = disktest.Fill(holder.folder) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			withHolder(t, "ab", func(t *testing.T, s *schedule) {
+				learning, holder := s.machines[0], s.machines[1]
+				s.trainFirst("before")
+				fault(s, holder)
+				if err := train.do(s.at(learning.addr()), "uncertain"); err == nil || kinds.Of(err).Effect != kinds.UnknownEffect {
+					t.Errorf("the first update returns %v", err)
+				}
+				s.wantRefusal()
+				time.Sleep(3 * coordtest.FakeTimeout) // the end of a session changes nothing
+				s.wantRefusal()
+
+				s.heal()
+				if down(holder) {
+					s.start(holder, s.service)
+				}
+				time.Sleep(coordtest.FakeTimeout) // a holder that has withdrawn returns meanwhile
+				s.trainFirst("after")
+				s.loseHost("a")
+				s.wantLabels(holder, "after", "before", "uncertain")
+			})
+		})
+	}
+}
+
+// A change for all servers needs a second machine, too.
+func TestALoneServerRefusesANewLabel(t *testing.T) {
 	withHolder(t, "ab", func(t *testing.T, s *schedule) {
-		learning, holder := s.machines[0], s.machines[1]
-		holder.server.isolate(true)
-		if took := s.trainFirst("first"); took > time.Second {
-			t.Errorf("the first update has taken %v", took)
+		s.killHost("b")
+		time.Sleep(2 * coordtest.FakeTimeout)
+		if _, err := s.call(s.machines[0].addr(), "set_label", "refused"); !refusal(err) {
+			t.Errorf("set_label returns %v", err)
 		}
-		if took := s.trainFirst("second"); took > 10*latency {
-			t.Errorf("the next update has taken %v", took)
-		}
-		time.Sleep(5 * time.Second)
-		if s.status(learning)["single_copy"] == "" {
-			t.Error("the status does not say that there is only one copy")
+		s.wantLabels(s.machines[0])
+	})
+}
+
+// An update that is refused can go to another server, unlike one that has been executed.
+func TestAnIdleServerAsksItsHolderFirst(t *testing.T) {
+	withHolder(t, "abc", func(t *testing.T, s *schedule) {
+		s.trainFirst("before")
+		time.Sleep(time.Minute)
+		s.closePorts("a", dropping)
+		if err := train.do(s.at(s.machines[0].addr()), "refused"); !kinds.Has(err, kinds.ReadOnly) {
+			t.Errorf("an update returns %v", err)
 		}
 
-		holder.server.isolate(false)
-		time.Sleep(2 * time.Second)
-		if cause := s.status(learning)["single_copy"]; cause != "" {
-			t.Errorf("there is still only one copy: %s", cause)
+		s.heal()
+		time.Sleep(time.Minute)
+		s.wantLabels(s.machines[0], "before")
+	})
+}
+
+func TestUpdatesWaitForSlowHolders(t *testing.T) {
+	withHolder(t, "abc", func(t *testing.T, s *schedule) {
+		const delay = 1500 * time.Millisecond
+		for _, m := range s.machines[1:] {
+			m.free = disktest.Slow(m.folder, delay)
 		}
+		s.trainFirst("first")
+		s.trainFirst("second")
+
 		s.loseHost("a")
-		s.wantLabels(holder, "first", "second")
+		s.heal()
+		time.Sleep(2 * coordtest.FakeTimeout)
+		s.wantLabels(s.machines[1], "first", "second")
+	})
+}
+
+func TestOneCopyIsEnough(t *testing.T) {
+	for name, change := range map[string]func(s *schedule){
+		"the other machine has left": func(s *schedule) { s.end(s.machines[1], nil) },
+		"it is forgotten": func(s *schedule) {
+			s.loseHost("b")
+			time.Sleep(2 * coordtest.FakeTimeout)
+			s.forgetAway()
+		},
+		"the option says so": func(s *schedule) {
+			s.loseHost("b")
+			s.end(s.machines[0], daemon.ErrPause)
+			s.start(s.machines[0], s.service, func(o *learner.Options) { o.OneCopy = true })
+			time.Sleep(2 * coordtest.FakeTimeout)
+		},
+	} {
+		for _, typ := range []string{"classifier", "recommender"} {
+			t.Run(name+"/"+typ, func(t *testing.T) {
+				withoutServers(t, typ, func(s *schedule) {
+					s.addServers("ab")
+					s.write(3)
+					change(s)
+					s.write(3)
+				})
+			})
+		}
+	}
+}
+
+// The roster, not the sessions, says which servers can be holders.
+func TestCopiesNeedNoCoordination(t *testing.T) {
+	withHolder(t, "ab", func(t *testing.T, s *schedule) {
+		s.service.Stop()
+		s.kill(s.machines[0])
+		s.start(s.machines[0], s.service, func(o *learner.Options) { o.Prompt = false })
+		time.Sleep(3 * coordtest.FakeTimeout)
+		s.trainFirst("meanwhile")
+
+		s.loseHost("a")
+		s.heal()
+		time.Sleep(3 * coordtest.FakeTimeout)
+		s.wantLabels(s.machines[0], "meanwhile")
+	})
+}
+
+// A server that has missed a clear would set its updates aside when it returns.
+func TestHoldersRefuseUpdatesOfAReplacedModel(t *testing.T) {
+	withHolder(t, "abc", func(t *testing.T, s *schedule) {
+		s.trainFirst("cleared")
+		s.cutOff(s.machines[0])
+		time.Sleep(2 * coordtest.FakeTimeout)
+		s.must(s.machines[1].addr(), "clear")
+		if err := train.do(s.at(s.machines[0].addr()), "refused"); !kinds.Has(err, kinds.ReadOnly) {
+			t.Errorf("an update returns %v", err)
+		}
+
+		s.heal()
+		time.Sleep(coordtest.FakeTimeout)
+		s.trainFirst("later")
+		s.wantLabels(s.machines[1], "later")
 	})
 }
 
@@ -164,6 +287,11 @@ func TestAServerAndItsHolderSendTheSameChanges(t *testing.T) {
 	for name, holderLearns := range map[string]int{"the server has more": 0, "the holder has more": 20} {
 		t.Run(name, func(t *testing.T) {
 			withHolder(t, "ab", func(t *testing.T, s *schedule) {
+				// The holder learns while it cannot reach the other server.
+				s.end(s.machines[1], daemon.ErrPause)
+				s.start(s.machines[1], s.service, func(o *learner.Options) { o.Prompt, o.OneCopy = false, true })
+				time.Sleep(5 * time.Second)
+
 				labels := []string{"twice?"}
 				s.trainFirst("twice?")
 				for i := range holderLearns {

@@ -14,6 +14,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/integration/testkit/coordtest"
 	"github.com/jubatus/jubatus-go/integration/testkit/nettest"
+	kinds "github.com/jubatus/jubatus-go/rpc/outcome"
 	"github.com/jubatus/jubatus-go/rpc/wire"
 )
 
@@ -251,14 +252,27 @@ func TestLabelsSurviveTheirMachine(t *testing.T) {
 			time.Sleep(coordtest.FakeTimeout)
 			c.restartAll()
 		}, 4, 6},
-
-		// In these cases, the mirror may lack a label.
-		"it answers a label alone": {func(c campaign, open []string) {
+		"it answers no label alone": {func(c campaign, open []string) {
 			time.Sleep(time.Second)
 			c.closePorts("a", dropping)
-			c.click(c.issuer.addr(), open[0])
+			if _, err := c.call(c.issuer.addr(), "label", open[0], "yes"); err == nil {
+				c.t.Error("a label is answered with one copy")
+			}
+			if _, err := c.call(c.issuer.addr(), "label", open[1], "yes"); !kinds.Has(err, kinds.ReadOnly) {
+				c.t.Errorf("the next label is not refused: %v", err)
+			}
 			c.loseIssuer()
-		}, 4, 0},
+			c.click(proxyAddr, open[:2]...)
+		}, 6, 4},
+		"the disk of its holder hangs": {func(c campaign, open []string) {
+			c.hangDisks("b")
+			c.click(c.issuer.addr(), open[:3]...)
+			c.absent = c.loseHost("a")
+			c.heal()
+			c.removeAway()
+		}, 7, 3},
+
+		// A holder that has restarted cannot tell whether its mirror has all labels.
 		"the power fails everywhere": {func(c campaign, _ []string) {
 			c.failPowerOfAll()
 			c.loseHost("a")

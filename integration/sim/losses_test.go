@@ -1,10 +1,9 @@
 package sim
 
 import (
+	"context"
 	"slices"
 	"time"
-
-	"github.com/jubatus/jubatus-go/coord"
 )
 
 // This file has the steps in which a host loses its power or is lost.
@@ -19,37 +18,24 @@ func (s *schedule) hostsOf(has func(*machine) bool) (hosts []string) {
 	return hosts
 }
 
-// redundant reports whether an update must now reach the disks of two hosts, whichever server gets it.
-func (s *schedule) redundant() bool {
-	const reconnection = 2 * time.Second // how long servers may avoid each other after a fault
-
-	var filtered bool
-	s.network.change(func() { filtered = len(s.network.filters) > 0 })
-	if filtered || s.outage || time.Since(s.healed) < reconnection || slices.ContainsFunc(s.machines, impaired) {
-		return false
-	}
-	return len(s.withdrawn()) == 0 && len(s.hostsOf(s.knownAsActive)) > 1
-}
-
-// impaired reports whether a server runs, but may fail to send or to store a copy.
-func impaired(m *machine) bool {
-	return up(m) && (m.server.cut != nil || m.free != nil)
-}
-
-// knownAsActive reports whether a server is active, and the others have had time to notice that.
-func (s *schedule) knownAsActive(m *machine) bool {
-	if down(m) || m.server.stopping {
-		return false
+// spansHosts reports whether the roster has servers on several hosts, so that an update must reach two. While the coordination
+// service is stopped, the roster cannot change.
+func (w *world) spansHosts() bool {
+	ctx, cancel := context.WithTimeout(w.t.Context(), 10*latency)
+	defer cancel()
+	r, err := w.store().Read(ctx)
+	if err != nil {
+		return w.spanned.Load()
 	}
 
-	var since time.Time
-	s.oracle.locked(func() { since = m.server.active })
-	if since.IsZero() || time.Since(since) < noticing {
-		return false
+	hosts := map[string]bool{}
+	for id, member := range r.Roster {
+		if r.Ring.Copies == 0 || r.Owner(id) {
+			hosts[member.Machine] = true
+		}
 	}
-
-	_, err := s.admin.Get(s.t.Context(), coord.ActivePath(s.engine.typ, name, coord.Identity{Host: "127.0.0.1", Port: m.port}))
-	return err == nil
+	w.spanned.Store(len(hosts) > 1)
+	return len(hosts) > 1
 }
 
 // failPower kills the servers of a host. Its disks then have only what was synced.
@@ -106,11 +92,28 @@ func (s *schedule) loseMachine() {
 		s.updateAt(victim.addr())
 		time.Sleep(time.Duration(s.random.Int64N(int64(20 * latency))))
 	}
+	if !s.spansHosts() { // the other hosts have left since the last comparison
+		return
+	}
 	lost := s.loseHost(victim.host)
 	s.lost = true
 	if s.random.IntN(2) == 0 {
 		s.absent = lost
 	}
+}
+
+// loseMachineWhileDegraded loses any one host, after updates that have met a slow disk or a broken link.
+func (s *schedule) loseMachineWhileDegraded() {
+	if !s.mayLoseHost() {
+		return
+	}
+
+	s.degrade()
+	for range 1 + s.random.IntN(6) {
+		s.update()
+		time.Sleep(time.Duration(s.random.Int64N(int64(2 * time.Second))))
+	}
+	s.loseMachine()
 }
 
 // returnMachine starts the servers of a lost host again.

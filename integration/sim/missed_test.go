@@ -11,7 +11,8 @@ import (
 	"github.com/jubatus/jubatus-go/integration/testkit/disktest"
 )
 
-// In these scenarios, a server misses the MIX of the last update. With two hosts, no server withdraws.
+// In these scenarios, a server misses the MIX of the last update. With two hosts, no server withdraws, and only one with
+// --copies 1 learns while it is cut off.
 
 // status returns the result of get_status of a server.
 func (s *schedule) status(m *machine) map[string]string {
@@ -42,6 +43,7 @@ func TestAServerCatchesUpWithoutAFurtherUpdate(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			withoutServers(t, "classifier/starter", func(s *schedule) {
+				s.oneCopy = true
 				s.addServers("ab")
 				learner, other := s.machines[0], s.machines[1]
 				s.closePorts(other.host, test.fault)
@@ -127,6 +129,7 @@ func TestServersAgreeAfterTheirMasterEndsInARound(t *testing.T) {
 // Two hosts that miss each other both stay registered, and a MIX succeeds with either of them.
 func TestABackupWarnsOfAServerThatIsCutOff(t *testing.T) {
 	withoutServers(t, "classifier/starter", func(s *schedule) {
+		s.oneCopy = true
 		s.addServers("ab")
 		cutOff := s.machines[1]
 		s.closePorts(cutOff.host, rejecting)

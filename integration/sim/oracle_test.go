@@ -10,8 +10,8 @@ import (
 )
 
 // oracle is the list of all calls. It knows nothing of the protocol, except for its documented
-// limits: a server that is cut off does not notice a new epoch. An update that no second machine
-// could store is lost with its disk unless it was shared, and can then end in a model that is set aside.
+// limits: a server that is cut off does not notice a new epoch. An update of a model that has only one
+// machine is lost with its disk unless it was shared, and can then end in a model that is set aside.
 type oracle struct {
 	mu      sync.Mutex
 	updates []*update
@@ -40,7 +40,7 @@ type update struct {
 	deletion *update // nil if none was tried
 	acked    bool
 	refused  bool      // with an error that says that it was not executed
-	copied   bool      // a second machine could store it throughout its call
+	copied   bool      // the model had several machines throughout its call
 	shared   bool      // several disks had it when the cluster was last compared
 	retired  *interval // since the server that has acknowledged it has left; nil if it has not
 	mayBeOff bool      // a disk was lost that may have been the only one with it
@@ -68,25 +68,10 @@ func (o *oracle) locked(f func()) {
 	f()
 }
 
-func (o *oracle) fault(n int) {
-	o.disturb()
-	o.locked(func() { o.faults = max(o.faults+n, 0) })
-}
+func (o *oracle) fault(n int) { o.locked(func() { o.faults = max(o.faults+n, 0) }) }
 
-// expectCopy records that a second machine can store an update that begins now.
+// expectCopy records that the model had several machines throughout the call of an update.
 func (o *oracle) expectCopy(u *update) { o.locked(func() { u.copied = true }) }
-
-// disturb records that the calls in progress may find no second machine.
-func (o *oracle) disturb() {
-	o.locked(func() {
-		for _, u := range o.updates {
-			u.copied = u.copied && u.acked
-			if d := u.deletion; d != nil {
-				d.copied = d.copied && d.acked
-			}
-		}
-	})
-}
 
 // ids returns those of all updates that a model may have.
 func (o *oracle) ids() (ids []string) {
@@ -161,7 +146,6 @@ func (o *oracle) endReset(r *reset, acked bool) {
 
 func (o *oracle) beginCut(s *server, addr string) {
 	if s.cut == nil {
-		o.disturb()
 		s.cut = &interval{begin: time.Now(), addr: addr}
 		o.locked(func() { o.cuts, o.faults = append(o.cuts, s.cut), o.faults+1 })
 	}

@@ -63,6 +63,12 @@ func TestNoPredictionIsLearnedUnseen(t *testing.T) {
 					time.Sleep(time.Second)
 				}
 
+				// A server that has withdrawn has no session, so it cannot record a new mirror for its labels.
+				for began := time.Now(); len(s.withdrawn()) > 0 && time.Since(began) < recovery; {
+					time.Sleep(time.Second)
+				}
+				time.Sleep(time.Second)
+
 				const labeled = 3
 				for _, id := range received[:labeled] {
 					s.must(s.gateways["a"], "label", id, "yes")

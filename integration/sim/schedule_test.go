@@ -31,7 +31,6 @@ type schedule struct {
 	filled bool // whether one was full or hung since then, so that servers may agree only in memory
 	loads  int
 
-	healed time.Time  // when faults were last ended
 	absent []*machine // of a lost host that will return
 
 	nightly contents // of the last save; nil if that has failed, or its files or their record may be gone
@@ -58,6 +57,7 @@ func steps() []step {
 		{3, (*schedule).backUp}, {5, (*schedule).loadBackup}, {3, (*schedule).restoreService}, {1, (*schedule).restoreStoppedCluster},
 		{4, (*schedule).removeWhileScaled},
 		{4, (*schedule).failPowerOfHost}, {2, (*schedule).failPowerOfAll}, {12, (*schedule).loseMachine}, {3, (*schedule).returnMachine},
+		{12, (*schedule).loseMachineWhileDegraded},
 	}
 }
 
@@ -128,13 +128,14 @@ func (s *schedule) updateOrDelete() {
 }
 
 func (s *schedule) execute(verb string, u *update) {
-	if s.redundant() {
-		s.oracle.expectCopy(u)
-	}
 	s.calls.Go(func() {
+		spanned := s.spansHosts()
 		err := u.do(s.at(u.addr), u.id)
 		s.note("%s%s at %s: %v", verb, u.id, u.addr, outcome(err))
 		s.oracle.end(u, err)
+		if spanned && s.spansHosts() {
+			s.oracle.expectCopy(u)
+		}
 	})
 }
 
@@ -350,6 +351,7 @@ func (s *schedule) loseSession() {
 
 func (s *schedule) stopService() {
 	s.note("stop the coordination service")
+	s.spansHosts()
 	s.outage = true
 	s.oracle.fault(2)
 	for _, m := range s.machines {
@@ -363,7 +365,7 @@ func (s *schedule) stopService() {
 // heal ends all faults of the network, the disks and the coordination service.
 func (s *schedule) heal() {
 	s.note("heal")
-	s.outage, s.healed = false, time.Now()
+	s.outage = false
 	s.service.Start()
 	s.network.clearFilters()
 	for _, m := range s.machines {

@@ -97,7 +97,7 @@ func run(t *testing.T, seed uint64) {
 	}
 
 	if s.mayLoseHost() && s.random.IntN(2) == 0 { // single steps rarely find the cluster in this state
-		s.loseMachine()
+		[]func(){s.loseMachine, s.loseMachineWhileDegraded}[s.random.IntN(2)]()
 		s.advance()
 		s.compare()
 	}
@@ -108,6 +108,26 @@ func run(t *testing.T, seed uint64) {
 	if s.random.IntN(3) == 0 {
 		s.missLastMix()
 		s.compare()
+	}
+	s.wantUpdates()
+}
+
+// wantUpdates demands that no earlier fault keeps a server from learning, as long as a second host runs.
+func (s *schedule) wantUpdates() {
+	if s.t.Failed() || len(s.hostsOf(up)) < 2 {
+		return
+	}
+	for _, m := range s.machines {
+		if down(m) {
+			continue
+		}
+		addr := m.addr()
+		if s.engine.keyed || s.engine.routed {
+			addr = proxyAddr
+		}
+		if err := s.engine.updates[0].do(s.at(addr), s.oracle.beginUpdate(addr, s.engine.updates[0]).id); err != nil {
+			s.t.Errorf("in the end, an update at %s fails: %v", addr, err)
+		}
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -50,11 +51,13 @@ type world struct {
 	client  *process
 
 	checkpointPeriod time.Duration // of the servers that start
+	oneCopy          bool          // whether these run with --copies 1
 
 	machines []*machine
 	clocks   map[string]*clocktest.Clock // by host; one that is missing has the time of the test
 	config   int                         // the index in engine.configs
 	folders  int                         // that were made
+	spanned  atomic.Bool                 // the last result of spansHosts
 	issued   sync.Map                    // the ids that servers have given to what updates have created
 
 	background sync.WaitGroup // everything that ends by itself
@@ -83,7 +86,6 @@ type server struct {
 	ended    chan struct{}
 	log      history
 	ran      interval  // it ends when the server is killed or has stopped
-	active   time.Time // when it has last become active; guarded by the oracle's mutex
 	cut      *interval // since it cannot reach the coordination service; nil if it can
 }
 
@@ -197,12 +199,7 @@ func (w *world) proxyOn(host string, port int) (kill func()) {
 // start starts a server of the cluster in a coordination service.
 func (w *world) start(m *machine, in *coordtest.Fake, change ...func(*learner.Options)) *server {
 	s := &server{process: &process{network: w.network, session: in.Open(), host: m.host}, ended: make(chan struct{})}
-	s.log.observe = func(line string) {
-		w.oracle.followWithdrawals(m.addr(), line)
-		if strings.Contains(line, activated) {
-			w.oracle.locked(func() { s.active = time.Now() })
-		}
-	}
+	s.log.observe = func(line string) { w.oracle.followWithdrawals(m.addr(), line) }
 	l := nettest.Listen(w.t, m.port)
 	s.unlisten = func() { l.Close() }
 	w.network.change(func() { w.network.owners[m.addr()] = s.process })
@@ -212,6 +209,7 @@ func (w *world) start(m *machine, in *coordtest.Fake, change ...func(*learner.Op
 		Coordinator: fmt.Sprintf("%p", in), Connect: s.connect, Listener: listener{l, s.process}, Dial: s.dial, DrainTimeout: 13 * time.Second,
 		Settings: mix.Settings{Mixer: mix.LinearMixer, Prompt: true, InterconnectTimeout: 10, LowWaterMarkPeriod: 2 * time.Second},
 		Machine:  m.host,
+		OneCopy:  w.oneCopy,
 		Sync:     durable.Always,
 		Log:      w.logger(fmt.Sprint(m.port), &w.log, &s.log),
 	}
@@ -271,7 +269,6 @@ func (w *world) expireLater(session *coordtest.FakeClient) {
 // continues on a copy of the disk that is never used again.
 func (w *world) kill(m *machine) {
 	s := m.server
-	w.oracle.disturb()
 	m.folder, m.server = w.copyFolder(m.folder), nil
 	s.disconnect() // before anything wakes it up
 	s.log.mute()

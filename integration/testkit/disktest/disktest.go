@@ -1,4 +1,4 @@
-// Package disktest simulates full disks, hung disks, failed syncs and power failures for the files of a state directory.
+// Package disktest simulates full, slow and hung disks, failed syncs and power failures for the files of a state directory.
 package disktest
 
 import (
@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync"
 	"syscall"
+	"time"
 
 	"github.com/jubatus/jubatus-go/internal/files"
 )
@@ -47,7 +48,24 @@ func Hang(prefix string) (resume func()) {
 	}
 }
 
+// slow has the delay for each prefix of the paths on a slow disk.
+var slow sync.Map
+
+// Slow delays commits of the journal and probes for all paths with a prefix, until restore is called.
+func Slow(prefix string, delay time.Duration) (restore func()) {
+	hook := await
+	files.Hang.Store(&hook)
+
+	slow.Store(prefix, delay)
+	return func() { slow.Delete(prefix) }
+}
+
 func await(path string) {
+	for prefix, delay := range slow.Range {
+		if strings.HasPrefix(path, prefix.(string)) {
+			time.Sleep(delay.(time.Duration))
+		}
+	}
 	for prefix, resumed := range hung.Range {
 		if strings.HasPrefix(path, prefix.(string)) {
 			<-resumed.(chan struct{})

@@ -7,15 +7,15 @@ import (
 	"time"
 )
 
-// headStart is how long a candidate is tried before the next one starts. It allows for two silent candidates before an update
-// stops waiting for its copy.
+// headStart is how long a candidate is tried before the next one starts.
 const headStart = 300 * time.Millisecond
 
 // firstToSucceed calls try for each of addrs in turn until a call succeeds, and returns that address.
 //
-// A call that takes longer than headStart continues beside the next one, because its server may be just as fast as the others.
+// A call that takes longer than its head start continues beside the next one, because its server may be just as fast as the
+// others. lead is the head start of the first call.
 // The first call runs in the caller's goroutine, since it is nearly always the only one.
-func firstToSucceed(ctx context.Context, addrs []string, try func(context.Context, string) error) (string, error) {
+func firstToSucceed(ctx context.Context, addrs []string, lead time.Duration, try func(context.Context, string) error) (string, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 
@@ -27,12 +27,12 @@ func firstToSucceed(ctx context.Context, addrs []string, try func(context.Contex
 		if len(addrs) == 1 || ctx.Err() != nil {
 			return
 		}
-		if other, othersErr = firstToSucceed(ctx, addrs[1:], try); othersErr == nil {
+		if other, othersErr = firstToSucceed(ctx, addrs[1:], headStart, try); othersErr == nil {
 			cancel()
 		}
 	}
 
-	slow := time.AfterFunc(headStart, tryOthers)
+	slow := time.AfterFunc(lead, tryOthers)
 	err := try(ctx, addrs[0])
 	if err == nil {
 		cancel()

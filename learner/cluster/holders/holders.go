@@ -22,17 +22,28 @@ import (
 type Holders struct {
 	member *member.Member
 
-	// known has the result of candidates. It stays as it is while the coordination service cannot be reached.
-	known atomic.Pointer[manifest.Servers]
+	// registered stays as it is while the coordination service cannot be reached.
+	registered atomic.Pointer[manifest.Servers]
+
+	// known caches the result of candidates.
+	known atomic.Pointer[choice]
 
 	// latest is the address of the holder of the last successful Send.
 	latest atomic.Value
 }
 
-// New returns the holders of a server. There are none until Start.
+// choice has the addresses of the possible holders, with the data from which they were chosen.
+type choice struct {
+	placement  *manifest.Placement
+	registered *manifest.Servers
+	addrs      []string
+}
+
+// New returns the holders of a server.
 func New(m *member.Member) *Holders {
 	h := &Holders{member: m}
-	h.known.Store(new(manifest.Servers))
+	h.registered.Store(new(manifest.Servers))
+	h.known.Store(new(choice))
 	h.latest.Store("")
 	return h
 }
@@ -42,7 +53,7 @@ const readLimit, readPause = 5 * time.Second, time.Second
 
 // Start reads the registered servers, and follows their changes until stop is called.
 func (h *Holders) Start(ctx context.Context) (stop func()) {
-	// The first update must already find a holder. A failure is harmless, because the watch below begins with a reading.
+	// The first update should already prefer a running holder. A failure is harmless, because the watch below begins with a reading.
 	_ = h.read(ctx)
 
 	store := h.member.Store
@@ -61,62 +72,80 @@ func (h *Holders) read(ctx context.Context) error {
 
 	registered, err := h.member.Store.Registered(ctx)
 	if err == nil {
-		h.known.Store(new(candidates(h.member.Server(), registered)))
+		h.registered.Store(&registered)
 	}
 	return err
 }
 
-// candidates returns the servers that can be the holder of self. They begin with the next one in the order of addresses,
-// so that the servers of a cluster prefer different holders.
-func candidates(self manifest.Server, registered manifest.Servers) manifest.Servers {
-	var before, after manifest.Servers
-	for _, s := range slices.SortedFunc(slices.Values(registered), byAddress) {
-		switch {
-		case !s.Disk || s.Machine == self.Machine:
-		case byAddress(s, self) < 0:
-			before = append(before, s)
+// current returns the addresses of the possible holders. The caller must not change the result.
+func (h *Holders) current() []string {
+	c, placement, registered := h.known.Load(), h.member.Placement(), h.registered.Load()
+	if c.placement != placement || c.registered != registered {
+		c = &choice{placement, registered, candidates(h.member.Server(), placement.Manifest, *registered)}
+		h.known.Store(c)
+	}
+	return c.addrs
+}
+
+// candidates returns the addresses of the members that can be the holder of self, the registered ones first. They begin with the
+// next one in the order of addresses, so that the servers of a cluster prefer different holders.
+func candidates(self manifest.Server, m manifest.Manifest, registered manifest.Servers) []string {
+	ids := m.Holders(self, registered)
+	slices.SortFunc(ids, func(a, b string) int { return byAddress(m.Identity(a), m.Identity(b)) })
+
+	var before, after, away []string
+	for _, id := range ids {
+		switch at := m.Identity(id); {
+		case !registered.Has(id):
+			away = append(away, at.Addr())
+		case byAddress(at, self.Identity) < 0:
+			before = append(before, at.Addr())
 		default:
-			after = append(after, s)
+			after = append(after, at.Addr())
 		}
 	}
-	return append(after, before...)
+	return slices.Concat(after, before, away)
 }
 
-func byAddress(a, b manifest.Server) int {
-	return cmp.Or(cmp.Compare(a.Identity.Host, b.Identity.Host), cmp.Compare(a.Identity.Port, b.Identity.Port))
+func byAddress(a, b coord.Identity) int {
+	return cmp.Or(cmp.Compare(a.Host, b.Host), cmp.Compare(a.Port, b.Port))
 }
 
-// Exist reports whether another machine has a server that could be the holder.
-func (h *Holders) Exist() bool { return len(*h.known.Load()) > 0 }
+// Exist reports whether the server's updates need a second copy; see manifest.Manifest.Holders. The holders may be away.
+func (h *Holders) Exist() bool { return len(h.current()) > 0 }
 
 // ErrNone is the error of Send if there is no possible holder.
-var ErrNone = errors.New("no other machine runs a server that can store copies")
+var ErrNone = errors.New("no other machine has a server that can store copies")
 
 // Send calls transfer with the address of the holder. If that fails or is slow, it also tries the other candidates, until
 // one transfer has succeeded. Several transfers can thus run at the same time, and several can succeed. All have returned
 // when Send does.
 func (h *Holders) Send(ctx context.Context, transfer func(ctx context.Context, addr string) error) error {
-	addrs := h.addresses()
-	if len(addrs) == 0 {
-		return ErrNone
-	}
-
-	addr, err := firstToSucceed(ctx, addrs, transfer)
+	addr, err := h.SendTo(ctx, "", 0, transfer)
 	if err == nil {
 		h.latest.Store(addr)
 	}
 	return err
 }
 
-// addresses returns the candidates' addresses in the order in which to try them, the latest holder first.
-func (h *Holders) addresses() (addrs []string) {
-	latest := h.latest.Load()
-	for _, s := range *h.known.Load() {
-		if addr := s.Identity.Addr(); addr == latest {
-			addrs = slices.Insert(addrs, 0, addr)
-		} else {
-			addrs = append(addrs, addr)
-		}
+// SendTo is like Send, but begins with the candidate at preferred, unless that is empty, and gives it additional time. It returns
+// the address of a successful transfer.
+func (h *Holders) SendTo(
+	ctx context.Context, preferred string, more time.Duration, transfer func(ctx context.Context, addr string) error,
+) (string, error) {
+	latest, _ := h.latest.Load().(string)
+	addrs := beginWith(preferred, beginWith(latest, h.current()))
+	if len(addrs) == 0 {
+		return "", ErrNone
 	}
-	return addrs
+	return firstToSucceed(ctx, addrs, headStart+more, transfer)
+}
+
+// beginWith returns addrs with first at the beginning, if it is among them.
+func beginWith(first string, addrs []string) []string {
+	i := slices.Index(addrs, first)
+	if i <= 0 {
+		return addrs
+	}
+	return slices.Concat(addrs[i:i+1], addrs[:i], addrs[i+1:])
 }

@@ -14,7 +14,7 @@ import (
 )
 
 func server(port int, machine string) manifest.Server {
-	return manifest.Server{Identity: coord.Identity{Host: "h", Port: port}, Machine: machine, Disk: true}
+	return manifest.Server{Identity: coord.Identity{Host: "h", Port: port}, ID: fmt.Sprint("id", port), Machine: machine, Disk: true}
 }
 
 func TestCandidates(t *testing.T) {
@@ -22,18 +22,19 @@ func TestCandidates(t *testing.T) {
 	diskless.Disk = false
 
 	for name, test := range map[string]struct {
-		registered manifest.Servers
-		want       string
+		registered, away manifest.Servers
+		want             string
 	}{
-		"the next address comes first": {manifest.Servers{server(4, "d"), server(1, "a"), self, server(3, "c")}, "[3 4 1]"},
-		"the same machine":             {manifest.Servers{server(1, "a"), self, server(3, "b")}, "[1]"},
-		"no disk":                      {manifest.Servers{server(1, "a"), self, diskless}, "[1]"},
+		"the next address comes first": {manifest.Servers{server(4, "d"), server(1, "a"), self, server(3, "c")}, nil, "[h:3 h:4 h:1]"},
+		"the same machine":             {manifest.Servers{server(1, "a"), self, server(3, "b")}, nil, "[h:1]"},
+		"no disk":                      {manifest.Servers{server(1, "a"), self, diskless}, nil, "[h:1]"},
+		"one without a session":        {manifest.Servers{server(1, "a"), self}, manifest.Servers{server(3, "c")}, "[h:1 h:3]"},
 	} {
-		var ports []int
-		for _, s := range candidates(self, test.registered) {
-			ports = append(ports, s.Identity.Port)
+		m := manifest.Manifest{Roster: map[string]manifest.Member{}}
+		for _, s := range append(test.away, test.registered...) {
+			m.Roster[s.ID] = s.Member()
 		}
-		if got := fmt.Sprint(ports); got != test.want {
+		if got := fmt.Sprint(candidates(self, m, test.registered)); got != test.want {
 			t.Errorf("%s: got %s, want %s", name, got, test.want)
 		}
 	}
@@ -58,7 +59,7 @@ func TestFirstToSucceed(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			delays, began := map[string]time.Duration{"a": test.a, "b": test.b, "c": test.c}, time.Now()
-			got, err := firstToSucceed(t.Context(), []string{"a", "b", "c"}, func(ctx context.Context, addr string) error {
+			got, err := firstToSucceed(t.Context(), []string{"a", "b", "c"}, headStart, func(ctx context.Context, addr string) error {
 				if delays[addr] == fails {
 					return errRefused
 				}

@@ -42,8 +42,22 @@ func (s *Service) HandleInherit(_ context.Context, req *rpc.Request, out []byte)
 	case s.store == nil:
 		return nil, errNoHeir
 	}
-	req.Commit() // commit before replying, because the sender then drops the batch
-	return mpack.AppendNil(out), s.store.Inherit(batch)
+
+	err := s.store.Inherit(batch)
+	if err == nil {
+		paused := req.Pause(func() { err = s.commitInherited() })
+		err = errors.Join(err, paused)
+	}
+	return mpack.AppendNil(out), err
+}
+
+// commitInherited makes inherited predictions safe, because their sender drops them after the reply. A mirror is not required:
+// the sender may be the only other machine, and cannot leave before this has succeeded.
+func (s *Service) commitInherited() error {
+	if owner := s.owner.Load(); owner != nil && !owner.Committed() {
+		owner.Flush()
+	}
+	return s.store.Commit()
 }
 
 // HandleHandOver handles issuer.MethodHandOver.

@@ -138,7 +138,7 @@ func (s *Service) learnExpired(ctx context.Context) {
 
 	for ctx.Err() == nil && s.server.Life.State().Phase == lifecycle.Serving {
 		due := s.store.Due()
-		if len(due) == 0 || !s.release(ctx) || !s.learnLessons(ctx, due) {
+		if len(due) == 0 || !s.release() || !s.learnLessons(ctx, due) {
 			return
 		}
 	}

@@ -5,6 +5,8 @@ import (
 
 	"github.com/jubatus/jubatus-go/learner/cluster/mirroring"
 	"github.com/jubatus/jubatus-go/rpc"
+	"github.com/jubatus/jubatus-go/rpc/outcome"
+	"github.com/jubatus/jubatus-go/rpc/service"
 )
 
 // This file connects the predictions with package mirroring.
@@ -39,8 +41,26 @@ func (s *Service) HandleMirror(ctx context.Context, req *rpc.Request, out []byte
 	return holder.Handle(ctx, req, out)
 }
 
+// RequireMirror returns a handler that refuses a call of m if it could not be committed, because the mirror does not follow.
+func (s *Service) RequireMirror(m *service.Method, next rpc.Handler) rpc.Handler {
+	updatesThisServer := m.Role == service.Write && m.Lock != service.Analysis && m.Routing != service.Broadcast
+	if s.store == nil || !s.store.HasDefault() || !updatesThisServer {
+		return next
+	}
+
+	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
+		// Calls share their commits, so one label that the mirror lacks would make any update fail.
+		if owner := s.owner.Load(); owner != nil && (m.Name == "label" || !owner.Committed()) {
+			if err := owner.Check(req); err != nil {
+				return nil, outcome.ReadOnly.With(err)
+			}
+		}
+		return next(ctx, req, out)
+	}
+}
+
 // release reports whether the due predictions may be learned, because no other server can learn them anymore.
-func (s *Service) release(ctx context.Context) bool {
+func (s *Service) release() bool {
 	owner := s.owner.Load()
-	return owner == nil || owner.Release(ctx)
+	return owner == nil || owner.Release()
 }

@@ -19,5 +19,7 @@ func (s *Service) watchOutages(ctx context.Context) {
 }
 
 func (s *Service) heartbeat() {
-	s.store.Heartbeat(s.server.Life.State().Phase == lifecycle.Serving && s.server.Ready())
+	owner := s.owner.Load()
+	mirrorFails := owner != nil && owner.RefusesLabels()
+	s.store.Heartbeat(s.server.Life.State().Phase == lifecycle.Serving && s.server.Ready() && !mirrorFails)
 }

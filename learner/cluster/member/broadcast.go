@@ -123,6 +123,13 @@ func (c *committer) Broadcast(ctx context.Context, call engine.Change) ([]byte, 
 			if !c.Status.State().Current {
 				return membership.ErrNotCurrent
 			}
+			registered, err := c.registered(ctx)
+			if err == nil {
+				err = c.checkSecondMachine(c.Member.Cached(), registered)
+			}
+			if err != nil {
+				return err
+			}
 			return c.commit(ctx, false)
 		})
 		if failure == nil || ctx.Err() == nil {
@@ -132,7 +139,7 @@ func (c *committer) Broadcast(ctx context.Context, call engine.Change) ([]byte, 
 		if err != nil && !manifest.Conflict(err) {
 			pause = pauses.Next()
 		}
-		if errors.Is(err, coord.ErrNoSession) {
+		if errors.Is(err, coord.ErrNoSession) || errors.Is(err, errNoSecondMachine) {
 			cancel()
 		}
 		select {
@@ -150,6 +157,16 @@ func (c *committer) Broadcast(ctx context.Context, call engine.Change) ([]byte, 
 		}
 	}
 	return b.outcome.Result, b.outcome.Err
+}
+
+var errNoSecondMachine = errors.New(outcome.NoSecondMachine)
+
+// checkSecondMachine returns an error if this server's updates need a second copy, and none of the given servers can store it.
+func (c *committer) checkSecondMachine(m manifest.Manifest, servers manifest.Servers) error {
+	if holders := m.Holders(c.Member.Server(), servers); len(holders) > 0 && !slices.ContainsFunc(holders, servers.Has) {
+		return errNoSecondMachine
+	}
+	return nil
 }
 
 // passengers returns the waiting calls that the result of r is to carry. It returns none if the commit will fail, because a

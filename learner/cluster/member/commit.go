@@ -50,6 +50,9 @@ func (c *committer) commit(ctx context.Context, leave bool) error {
 		Manifest: r.record.Manifest, Master: c.Member.Server(), From: r.From, Result: r.Result.Changes, Marker: marker, Leave: leave,
 	}
 	members, err := commit.Members(registered)
+	if err == nil && len(calls) > 0 {
+		err = c.checkSecondMachine(commit.Manifest, members)
+	}
 	if err == nil {
 		err = c.receipts(ctx, members, r.Result.ModelVersion)
 	}

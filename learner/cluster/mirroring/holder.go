@@ -178,7 +178,7 @@ func (h *Holder) takeOver(ctx context.Context, m *waiting.Mirror, r *record) err
 		return errRevoked
 	}
 
-	// While this server was down, the owner may have answered labels without being able to record that.
+	// While this server was down, an owner that needs no second copy may have answered labels without being able to record that.
 	hasAllLabels := now.Complete && !m.Heard().IsZero()
 	count := m.Count()
 	if err := m.TakeOver(hasAllLabels); err != nil {

@@ -6,8 +6,8 @@
 //   - It names the only mirror that may be taken over. The holder marks it first, and an owner that finds the mark drops
 //     its predictions.
 //   - Before the owner learns a prediction, that mirror has dropped it, or the record names no mirror.
-//   - Before the owner answers a label that the mirror lacks, the record says that the mirror is incomplete. The
-//     predictions of such a mirror never get the default label.
+//   - With a default label, the owner answers a label only when that mirror has it. Other labels are updates of the model, whose
+//     copies package copies keeps.
 package mirroring
 
 import (
@@ -36,7 +36,7 @@ type Server struct {
 // Holders are the servers that can hold a mirror. Package holders documents the methods.
 type Holders interface {
 	Exist() bool
-	Send(ctx context.Context, transfer func(ctx context.Context, addr string) error) error
+	SendTo(ctx context.Context, preferred string, more time.Duration, transfer func(ctx context.Context, addr string) error) (string, error)
 }
 
 // server is a Server with its predictions.

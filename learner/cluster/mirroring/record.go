@@ -14,7 +14,7 @@ import (
 // syncState is the content of an owner's record. A missing record has the zero value.
 type syncState struct {
 	Mirror    string `json:"mirror,omitempty"`     // the name of the mirror that may be taken over, or ""
-	Complete  bool   `json:"complete,omitempty"`   // whether the mirror has all labels that the owner has answered
+	Complete  bool   `json:"complete,omitempty"`   // whether the mirror has all answered labels; a stored record may say no
 	TakenOver bool   `json:"taken_over,omitempty"` // whether the holder has decided to take the mirror over
 }
 

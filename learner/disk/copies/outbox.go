@@ -7,8 +7,6 @@ import (
 	"log/slog"
 	"sync"
 	"time"
-
-	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
 // Holders are the servers to which an Outbox can send. Package holders documents the first two methods.
@@ -22,6 +20,9 @@ type Holders interface {
 
 // Journal is the source of an Outbox's updates.
 type Journal interface {
+	// Origin returns the origin of the next update.
+	Origin() Origin
+
 	// Pause keeps calls from changing the model, once those in progress have ended.
 	Pause(ctx context.Context) (resume func())
 
@@ -30,15 +31,8 @@ type Journal interface {
 }
 
 const (
-	// patience is how long a call waits for its copy after the local sync. Large batches get more time; see transferTime.
-	patience = 900 * time.Millisecond
-
-	// callLimit is how long the outbox waits for a holder's answer. It exceeds patience, so that copying resumes as soon
-	// as a frozen holder does.
+	// callLimit is how long the outbox waits for a holder's answer. Large batches get more time; see transferTime.
 	callLimit = 3 * time.Second
-
-	// retryPause is the time between the beginnings of two attempts while there are neither updates nor a holder that answers.
-	retryPause = time.Second
 
 	// fullBatch is the size at which a batch is sent although no call waits for it yet.
 	fullBatch = 1 << 20
@@ -49,46 +43,45 @@ const (
 
 // transferTime returns how long a slow network needs for the given number of bytes.
 func transferTime(bytes int) time.Duration {
-	const bytesPerSecond = 20 << 20
+	const bytesPerSecond = 4 << 20
 	return time.Duration(bytes) * time.Second / bytesPerSecond
 }
 
 // Outbox sends the updates of one incarnation to a holder, in order. Calls that end at about the same time share a batch.
 // Its methods may be called concurrently.
 type Outbox struct {
-	holders Holders
-	journal Journal
-	log     *slog.Logger
-	due     chan struct{} // wakes Run
+	holders  Holders
+	journal  Journal
+	progress *Progress
 
 	mu      sync.Mutex
 	pending Batch
-	begin   uint64 // the number of the first update of pending's epoch; 0 before the first update
+	begin   uint64 // the number of the first update of pending's epoch; 0 before that update
+	last    uint64 // the number of the last update of any epoch
+	sending int    // the size of the batch in flight
 
 	// open counts the calls in progress that no batch may divide.
 	open int
-
-	// attempted is the number of the last update in the latest finished attempt, successful or not. ended is closed when the next
-	// attempt finishes. sending is the size of the batch in flight.
-	attempted uint64
-	ended     chan struct{}
-	sending   int
-
-	// failure is why the latest attempt has failed, or nil. silent is set from the time a call gives up waiting until an attempt
-	// succeeds or ends in time. No call waits while it is set.
-	failure error
-	silent  bool
 }
 
 // NewOutbox returns an outbox, which sends nothing until Run.
 func NewOutbox(h Holders, j Journal, log *slog.Logger) *Outbox {
-	return &Outbox{holders: h, journal: j, log: log, due: make(chan struct{}, 1), ended: make(chan struct{})}
+	return &Outbox{holders: h, journal: j, progress: NewProgress("updates", log)}
+}
+
+// Check returns an error if a call should be refused, because its update would get no copy.
+func (o *Outbox) Check(call Pauser) error {
+	if !o.holders.Exist() {
+		return nil
+	}
+	return o.progress.Check(call)
 }
 
 // Add adds the record of an update, which consists of several parts. Numbers must ascend.
 func (o *Outbox) Add(from Origin, number uint64, parts ...[]byte) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+	o.last = number
 
 	// The updates of an earlier epoch need no copy, because their model is gone.
 	if o.begin == 0 || from != o.pending.Origin {
@@ -102,7 +95,7 @@ func (o *Outbox) Add(from Origin, number uint64, parts ...[]byte) {
 
 	o.pending.add(number, parts...)
 	if len(o.pending.records) >= fullBatch {
-		wait.Wake(o.due)
+		o.progress.Wake()
 	}
 }
 
@@ -121,84 +114,28 @@ func (o *Outbox) KeepTogether() (end func()) {
 func (o *Outbox) Flush() (last uint64) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.attempted >= o.pending.Last || !o.holders.Exist() {
+	if o.progress.Has(o.last) || !o.holders.Exist() {
 		return 0
 	}
 
-	wait.Wake(o.due)
-	return o.pending.Last
+	o.progress.Wake()
+	return o.last
 }
 
-// Await returns when a holder has the updates up to last on its disk. It also returns if all possible holders have failed or are
-// silent, which SingleCopy then reports.
-func (o *Outbox) Await(last uint64) {
-	var limit <-chan time.Time
-	for {
-		o.mu.Lock()
-		done := o.attempted >= last || o.silent
-		ended, size := o.ended, o.sending+len(o.pending.records)
-		o.mu.Unlock()
-		if done {
-			return
-		}
-
-		if limit == nil {
-			limit = time.After(patience + transferTime(size))
-		}
-		select {
-		case <-ended:
-		case <-limit:
-			o.change(func() { o.silent = o.attempted < last })
-			return
-		}
-	}
-}
-
-var (
-	errNoHolder = errors.New("no other machine runs a server that can store copies")
-	errSilent   = errors.New("no server on another machine has answered in time")
-)
-
-// SingleCopy returns why updates are answered although only this server has them, or nil.
-func (o *Outbox) SingleCopy() error {
-	if !o.holders.Exist() {
-		return errNoHolder
-	}
+// Await returns nil when a holder has the updates up to last on its disk. After an error, they must not be acknowledged.
+func (o *Outbox) Await(last uint64) error {
 	o.mu.Lock()
-	defer o.mu.Unlock()
-	return o.fault()
-}
-
-func (o *Outbox) fault() error {
-	if o.silent {
-		return errSilent
-	}
-	return o.failure
-}
-
-// change calls do while the outbox is locked, and then wakes the calls that wait. It logs the beginning and the end of
-// a fault.
-func (o *Outbox) change(do func()) {
-	o.mu.Lock()
-	before := o.fault()
-	do()
-	after := o.fault()
-	close(o.ended)
-	o.ended = make(chan struct{})
+	size := o.sending + len(o.pending.records)
 	o.mu.Unlock()
-
-	switch {
-	case before == nil && after != nil:
-		o.log.Warn("new updates have only one copy until the next MIX: " + after.Error())
-	case before != nil && after == nil && o.holders.Exist():
-		o.log.Info("a second machine stores the updates again")
-	}
+	return o.progress.Await(last, Patience+transferTime(size))
 }
+
+// Failure returns why updates are refused, or nil.
+func (o *Outbox) Failure() error { return o.progress.Failure() }
 
 // Run sends batches until ctx is done.
 func (o *Outbox) Run(ctx context.Context) {
-	// No call may wait for a sender that has ended.
-	defer o.change(func() { o.attempted = ^uint64(0) })
+	defer o.progress.Stop()
 
 	var spare []byte
 	var retry <-chan time.Time
@@ -206,17 +143,29 @@ func (o *Outbox) Run(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-o.due:
+		case <-o.progress.Due():
 		case <-retry:
 		}
 
-		b, begin, needed := o.take(ctx, spare)
-		if !needed {
+		idle := o.isIdle()
+		if idle && o.progress.Trusted() {
 			continue
 		}
+		if idle || retry != nil {
+			o.followEpoch()
+		}
+
+		began := time.Now()
+		b, begin, last := o.take(ctx, spare)
+		err := o.send(ctx, b, begin)
+		if ctx.Err() != nil {
+			return
+		}
+		o.progress.Record(last, began, err)
+
 		retry = nil
-		if began := time.Now(); o.attempt(ctx, b, begin) != nil {
-			retry = time.After(max(retryPause-time.Since(began), time.Millisecond))
+		if err != nil {
+			retry = time.After(RetryPause)
 		}
 		if spare = b.records; cap(spare) > 2*fullBatch {
 			spare = nil
@@ -224,16 +173,29 @@ func (o *Outbox) Run(ctx context.Context) {
 	}
 }
 
-// take removes the pending batch, and returns it with the number of its epoch's first update. spare becomes the buffer of the
-// next batch. It does nothing, and needed is false, if a holder has everything.
-func (o *Outbox) take(ctx context.Context, spare []byte) (b Batch, begin uint64, needed bool) {
+// isIdle reports whether a holder has all updates, so that an attempt only finds out whether one works.
+func (o *Outbox) isIdle() bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.attempted >= o.pending.Last && o.fault() == nil {
-		return b, 0, false
-	}
+	return o.progress.Has(o.last)
+}
 
-	if o.open > 0 {
+// followEpoch drops the updates of a model that was replaced, because holders refuse them.
+func (o *Outbox) followEpoch() {
+	now := o.journal.Origin()
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if now.Epoch > o.pending.Epoch {
+		o.pending, o.begin = Batch{Origin: now}, 0
+	}
+}
+
+// take removes the pending batch. It also returns the number of the first update of its epoch, and that of the last update that is
+// safe once a holder has the batch. spare becomes the buffer of the next batch.
+func (o *Outbox) take(ctx context.Context, spare []byte) (b Batch, begin, last uint64) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.open > 0 && !o.progress.Has(o.last) {
 		o.mu.Unlock()
 		resume := o.journal.Pause(ctx)
 		defer resume()
@@ -241,22 +203,15 @@ func (o *Outbox) take(ctx context.Context, spare []byte) (b Batch, begin uint64,
 	}
 	b, o.pending = o.pending, o.pending.following(spare)
 	o.sending = len(b.records)
-	return b, o.begin, true
+	return b, o.begin, o.last
 }
 
-// attempt sends a batch, and records the outcome.
-func (o *Outbox) attempt(ctx context.Context, b Batch, begin uint64) error {
-	began := time.Now()
+// send brings a batch to a holder, unless one copy is enough.
+func (o *Outbox) send(ctx context.Context, b Batch, begin uint64) error {
 	err := o.holders.Send(ctx, func(ctx context.Context, addr string) error { return o.transfer(ctx, addr, b, begin) })
-
-	// The lack of holders needs neither a log line nor further attempts.
-	if ctx.Err() != nil || !o.holders.Exist() {
-		err = nil
+	if !o.holders.Exist() {
+		return nil
 	}
-	o.change(func() {
-		o.attempted, o.sending, o.failure = b.Last, 0, err
-		o.silent = err != nil && time.Since(began) >= patience
-	})
 	return err
 }
 

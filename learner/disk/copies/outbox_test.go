@@ -34,6 +34,8 @@ func withPair(t *testing.T, delay time.Duration, f func(t *testing.T, p *pair)) 
 	})
 }
 
+func (p *pair) Origin() Origin { return origin }
+
 func (p *pair) Exist() bool { return true }
 
 func (p *pair) Send(ctx context.Context, transfer func(context.Context, string) error) error {
@@ -77,7 +79,11 @@ func (p *pair) update(record []byte) {
 	p.Add(origin, uint64(len(p.records)), record)
 }
 
-func (p *pair) commit() { p.Await(p.Flush()) }
+func (p *pair) commit() {
+	if err := p.Await(p.Flush()); err != nil {
+		p.holder.t.Error(err)
+	}
+}
 
 func (p *pair) expectBatches(want string) {
 	p.holder.t.Helper()

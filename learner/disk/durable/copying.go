@@ -34,9 +34,31 @@ func (r *journalRecorder) isCopied(method string) bool {
 // model's lock.
 func (r *journalRecorder) copyIfNeeded(method string, number uint64, parts ...[]byte) {
 	if r.outbox != nil && r.isCopied(method) {
-		from := copies.Origin{Server: r.serverID, Incarnation: r.incarnationID, Epoch: r.Version.Epoch}
-		r.outbox.Add(from, number-r.incarnationStart+1, parts...)
+		r.outbox.Add(r.origin(), number-r.incarnationStart+1, parts...)
 	}
+}
+
+// Origin implements copies.Journal.
+func (r *journalRecorder) Origin() copies.Origin {
+	r.Model.RLock()
+	defer r.Model.RUnlock()
+	return r.origin()
+}
+
+// origin is Origin for a caller that holds the model's lock.
+func (r *journalRecorder) origin() copies.Origin {
+	return copies.Origin{Server: r.serverID, Incarnation: r.incarnationID, Epoch: r.Version.Epoch}
+}
+
+// CheckHolder refuses a call of a method while its record would get no copy. Proxies then try another server.
+func (r *journalRecorder) CheckHolder(method string, call Pauser) error {
+	if r.outbox == nil || !r.isCopied(method) {
+		return nil
+	}
+	if err := r.outbox.Check(call); err != nil {
+		return notExecutedError(err)
+	}
+	return nil
 }
 
 // CommitWithCopy is like Commit, and also waits for a holder. The two disks sync at the same time.
@@ -49,16 +71,28 @@ func (r *journalRecorder) CommitWithCopy() error {
 	if err := r.Commit(); err != nil {
 		return err
 	}
-	r.outbox.Await(last)
+	if err := r.outbox.Await(last); err != nil {
+		return wrapAsUpdatesRefused(err)
+	}
 	return nil
 }
 
-// SingleCopy returns why updates that need a holder are answered without one, or nil.
-func (s *Store) SingleCopy() error {
-	if !s.restored.Load() || s.outbox == nil {
+var errNoHolder = errors.New("the model has no other machine, or the server runs with --copies 1")
+
+// singleCopy returns why updates that need a holder are answered without one, or nil.
+func (r *journalRecorder) singleCopy() error {
+	if r.outbox == nil || r.Holders.Exist() {
 		return nil
 	}
-	return s.outbox.SingleCopy()
+	return errNoHolder
+}
+
+// holderFailure returns why updates are refused for lack of a holder, or nil.
+func (r *journalRecorder) holderFailure() error {
+	if r.outbox == nil {
+		return nil
+	}
+	return r.outbox.Failure()
 }
 
 // KeepTogether makes a holder receive either all or none of the records that are journaled until end is called.

@@ -30,6 +30,8 @@ var (
 		"1 while the journal cannot be written, so that the server learns nothing, and 0 otherwise.")
 	singleCopy = metrics.Gauge("jubatus_single_copy",
 		"1 while the server answers updates that no other machine has stored. Rows, graphs and keys have owners instead.")
+	holderFailing = metrics.Gauge("jubatus_holder_failing",
+		"1 while the server refuses updates, because no other machine stores their second copy.")
 )
 
 // Ready returns an error that describes the progress while the model is being restored.
@@ -60,8 +62,11 @@ func (s *Store) Status(set func(key, value string)) {
 		text = err.Error()
 	}
 	set("state_error", text)
-	if err := s.SingleCopy(); err != nil {
+	if err := s.singleCopy(); err != nil {
 		set("single_copy", err.Error())
+	}
+	if err := s.holderFailure(); err != nil {
+		set("holder_error", err.Error())
 	}
 	number := func(key string, n int64) { set(key, strconv.FormatInt(n, 10)) }
 	last, stats := s.last.Load(), s.journal.Stats()
@@ -99,11 +104,12 @@ func (s *Store) Metrics(set metrics.Set) {
 	set(replayFailures, float64(s.restorer.lostCalls.Load()))
 	set(journalFailing, metrics.Flag(s.journalError() != nil))
 	if s.outbox != nil {
-		set(singleCopy, metrics.Flag(s.SingleCopy() != nil))
+		set(singleCopy, metrics.Flag(s.singleCopy() != nil))
+		set(holderFailing, metrics.Flag(s.holderFailure() != nil))
 	}
 }
 
-// RefusesUpdates reports whether updates fail at present, because the journal cannot record them.
+// RefusesUpdates reports whether updates fail at present, because the journal cannot record them, or no holder stores them.
 func (s *Store) RefusesUpdates() bool {
-	return s.Ready() != nil || !s.BestEffort && s.journalError() != nil
+	return s.Ready() != nil || !s.BestEffort && s.journalError() != nil || s.holderFailure() != nil
 }
