@@ -140,13 +140,11 @@ func (s *Server) handlePreSaveMixRequest(ctx context.Context, req *rpc.Request, 
 
 	// If the servers do not share their updates promptly, the user has chosen when they mix, with --interval_sec and
 	// --interval_count. Respect that, and skip the MIX before the save.
-	scheduled := !s.opts.Prompt
-	// If the service divides its rows among the servers, each row stays on the servers that own it, so a MIX would not
-	// add them to the saved files.
-	keepsRows := s.service.Divided && s.service.Ring
-	if scheduled || keepsRows {
+	if !s.opts.Prompt {
 		return mpack.AppendBool(out, false), nil
 	}
+
+	// Rows need the MIX, too: a former owner keeps a removed row until then, and its file would bring that row back.
 	result, err := s.rpcServer.Call(ctx, "do_mix", req.Params)
 	return append(out, result...), err
 }
