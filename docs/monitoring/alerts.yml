@@ -171,8 +171,18 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} answers updates that no other machine has stored"
           action: >-
-            The loss of its disk would lose them. single_copy in get_status has the cause. Start or repair a server of
-            the model on another machine, and the copies catch up by themselves. Silence this for a trial on one machine.
+            The loss of its disk would lose them. Start a server of the model on another machine. Silence this for a
+            trial on one machine, or if you have chosen --copies 1.
+
+      - alert: JubatusHolderFailing
+        expr: jubatus_holder_failing > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} refuses updates, because no other machine stores their second copy"
+          action: >-
+            holder_error in get_status has the cause. Repair the network, or start a server of the model on another
+            machine. Queries work, and updates continue by themselves.
 
       - alert: JubatusUnreachable
         expr: sum by (instance, type) (jubatus_proxy_backends{condition!="healthy"}) > 0
@@ -243,7 +253,7 @@ groups:
         annotations:
           summary: "The failure of one machine would cost the {{ $labels.cost }} {{ $labels.model }}"
           action: >-
-            jubatus cluster check names the machine and the remedy. Give a model a second server with jubatus model scale,
+            jubatus cluster check names the machine and the remedy. Give a model three servers with jubatus model scale,
             and coordination a third machine. Rows need all machines running. The keys of stat always have a
             single copy: schedule backups, and silence this alert for that model.
 

@@ -131,6 +131,14 @@ tests:
     promql_expr_test:
       - {expr: *fires, eval_time: 25m, exp_samples: [{labels: '{alertname="JubatusSingleCopy"}', value: 1}]}
 
+  - name: a server finds no holder
+    interval: 1m
+    input_series:
+      - *up
+      - {series: 'jubatus_holder_failing', values: 0x10 1x20}
+    promql_expr_test:
+      - {expr: *fires, eval_time: 25m, exp_samples: [{labels: '{alertname="JubatusHolderFailing"}', value: 1}]}
+
   - name: some calls take seconds
     interval: 1m
     input_series:

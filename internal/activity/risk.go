@@ -28,6 +28,7 @@ const (
 	CostModel        = "model"        // all of its servers are on one machine
 	CostRows         = "rows"         // some rows have no replica on a second machine
 	CostKeys         = "keys"         // the engine keeps a single copy of each
+	CostUpdates      = "updates"      // the model has two machines, and each needs the other for its second copies
 	CostCoordination = "coordination" // the voters would lose their majority
 	CostAccess       = "access"       // a client's certificate or token expires, or strangers may have a role
 	CostFault        = "fault"        // a link, disk or clock is faulty, or a process is short of descriptors

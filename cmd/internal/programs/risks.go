@@ -15,7 +15,7 @@ import (
 const riskLimit = time.Second
 
 var singleFailure = metrics.Gauge("jubatus_single_point_of_failure",
-	"1 for each thing that the failure of one machine would cost: a model, its rows or keys, or coordination. Only jubatus up has it.",
+	"1 for each thing that the failure of one machine would cost: a model, its rows, keys or updates, or coordination. Only jubatus up has it.",
 	"model", "cost")
 
 // risks returns the faults of the cluster of "jubatus up", and what the failure of one machine would cost. It returns none

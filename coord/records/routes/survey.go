@@ -43,6 +43,8 @@ func (s *surveyed) add(m activity.Cluster, servers []coord.Identity) {
 type finding struct {
 	serves activity.Cluster // zero unless a ready server answers
 	silent bool             // no answer, but a server may run there that other gateways can reach
+
+	needsHolder bool // the server refuses updates unless it reaches another machine
 }
 
 // askLimit is how long a process may take to answer a survey.
@@ -65,6 +67,7 @@ func surveyPause(models []model) time.Duration {
 var (
 	errNoServers = errors.New("the gateway reaches neither the coordination service nor a server")
 	errCutOff    = errors.New("the gateway reaches neither the coordination service nor the servers of some models")
+	errAlone     = errors.New("the gateway answers queries, but no updates: it reaches neither the coordination service nor a second machine")
 )
 
 // survey replaces the routes by those that servers and agents confirm.
@@ -136,8 +139,8 @@ func decide(known []model, found map[coord.Identity]finding, names wanted.Names)
 		servers := answering[m.Cluster]
 		delete(answering, m.Cluster)
 		silent := slices.DeleteFunc(slices.Clone(m.Servers), func(id coord.Identity) bool { return !found[id].silent })
-		if len(servers) == 0 && len(silent) > 0 && unready == nil && !names.Challenges(m.Type, m.Name) {
-			unready = errCutOff
+		if len(silent) > 0 && unready == nil && !names.Challenges(m.Type, m.Name) {
+			unready = obstacle(servers, silent, found)
 		}
 		routes = append(routes, model{m.Cluster, append(servers, silent...)})
 	}
@@ -148,6 +151,20 @@ func decide(known []model, found map[coord.Identity]finding, names wanted.Names)
 		slices.SortFunc(m.Servers, func(a, b coord.Identity) int { return strings.Compare(a.String(), b.String()) })
 	}
 	return routes, unready
+}
+
+// obstacle returns why other gateways may serve a model better, given its answering and its silent servers, or nil.
+func obstacle(answering, silent []coord.Identity, found map[coord.Identity]finding) error {
+	if len(answering) == 0 {
+		return errCutOff
+	}
+
+	elsewhere := func(id coord.Identity) bool { return id.Host != answering[0].Host }
+	alone := !slices.ContainsFunc(answering, elsewhere) && slices.ContainsFunc(silent, elsewhere)
+	if alone && found[answering[0]].needsHolder {
+		return errAlone
+	}
+	return nil
 }
 
 // askServer finds out which model is served at an address.
@@ -170,6 +187,8 @@ func askServer(ctx context.Context, pool *rpc.Pool, id coord.Identity) (f findin
 			f.serves.Type = value
 		case "name":
 			f.serves.Name = value
+		case "copies":
+			f.needsHolder = value == "2"
 		case "lifecycle_reason", "hold", "withdrawn":
 			ready = ready && value == ""
 		}

@@ -32,6 +32,8 @@ func TestDecide(t *testing.T) {
 	}{
 		"all answer":           {found{a: {serves: mail}, b: {serves: mail}, c: {serves: shop}}, known, nil},
 		"one is silent":        {found{a: silent, b: {serves: mail}, c: {serves: shop}}, known, nil},
+		"its holder is silent": {found{a: silent, b: {serves: mail, needsHolder: true}, c: {serves: shop}}, known, errAlone},
+		"its holder is down":   {found{b: {serves: mail, needsHolder: true}, c: {serves: shop}}, []model{{mail, ids(b)}, {shop, ids(c)}}, nil},
 		"a model is down":      {found{a: {serves: mail}}, []model{{mail, ids(a)}, {shop, nil}}, nil},
 		"a model is cut off":   {found{a: {serves: mail}, c: silent}, []model{{mail, ids(a)}, {shop, ids(c)}}, errCutOff},
 		"all are cut off":      {found{a: silent, b: silent, c: silent}, known, errNoServers},

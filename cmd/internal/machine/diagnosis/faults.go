@@ -20,7 +20,7 @@ const (
 	repairNetwork = "check the network and the firewalls between these machines. " +
 		"If a server has too many open files, raise its limit (ulimit -n, or LimitNOFILE for systemd)"
 	repairHungDisk = "repair the disk or the network volume of its state directory, or stop its machine"
-	restoreHolder  = "check the network and the disks of the other machines. The copies then catch up by themselves"
+	restoreHolder  = "check the network and the disks of the other machines. Updates then continue by themselves"
 	awaitRejoin    = "remove the cause, and the server returns by itself"
 )
 
@@ -132,13 +132,10 @@ func (o Observation) faults() (faults []activity.Risk) {
 		add(withdrawal(addr, withdrawn[addr]), awaitRejoin)
 	}
 
-	// A model whose active servers share a machine has a risk of its own.
-	if len(o.activeByMachine()) > 1 {
-		for _, s := range o.registered {
-			addr := s.Identity.Addr()
-			if cause := o.answers[addr].status["single_copy"]; cause != "" {
-				add("new updates of "+addr+" have only one copy until the next MIX: "+cause, restoreHolder)
-			}
+	for _, s := range o.registered {
+		addr := s.Identity.Addr()
+		if cause := o.answers[addr].status["holder_error"]; cause != "" {
+			add(addr+" refuses updates, because "+cause, restoreHolder)
 		}
 	}
 

@@ -142,16 +142,12 @@ func TestAgentPublishesItsLackOfFiles(t *testing.T) {
 	})
 }
 
-func TestSingleCopyIsAFault(t *testing.T) {
-	// With one machine, the model's risk says so instead.
-	for machineOfB, want := range map[string]int{"b": 1, "a": 0} {
-		o := healthy()
-		o.registered[0].Machine, o.registered[1].Machine = "a", machineOfB
-		o.answers[addrA].status["single_copy"] = "a cause"
+func TestAFailingHolderIsAFault(t *testing.T) {
+	o := healthy()
+	o.answers[addrA].status["holder_error"] = "of a cause"
 
-		faults := o.faults()
-		if len(faults) != want || want > 0 && !strings.HasSuffix(faults[0].What, addrA+" have only one copy until the next MIX: a cause") {
-			t.Errorf("with the machines a and %s, the faults are %v", machineOfB, faults)
-		}
+	faults := o.faults()
+	if len(faults) != 1 || !strings.HasSuffix(faults[0].What, addrA+" refuses updates, because of a cause") {
+		t.Errorf("the faults are %v", faults)
 	}
 }

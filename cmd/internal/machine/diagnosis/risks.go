@@ -149,24 +149,57 @@ func (o Observation) risk() (risk activity.Risk, found bool) {
 	}
 
 	if len(machines) == 1 {
+		updates := "its updates have only one copy"
+		if o.needsSecondMachine() {
+			updates = "it refuses updates until another one returns"
+		}
 		return activity.Risk{
 			Cost:   activity.CostModel,
-			What:   fmt.Sprintf("%s would lose %s, which runs on no other machine: its updates have only one copy", losing(machines), o.model()),
+			What:   fmt.Sprintf("%s would lose %s, which runs on no other machine: %s", losing(machines), o.model(), updates),
 			Remedy: o.resolveSingleCopy(),
 		}, true
 	}
 
 	if !table.Divided || !table.Ring { // MIX gives each server the whole model
-		return risk, false
+		return o.riskOfTwoMachines(machines)
 	}
 	needed := slices.DeleteFunc(machines, func(machine string) bool { return o.keepsRowsWithout(servers[machine]) })
 	if len(needed) == 0 {
-		return risk, false
+		return o.riskOfTwoMachines(slices.Sorted(maps.Keys(servers)))
 	}
 	return activity.Risk{
 		Cost:   activity.CostRows,
 		What:   fmt.Sprintf("%s could lose rows of %s, because some have no copy on another running machine", losing(needed), o.model()),
 		Remedy: o.resolveRows(),
+	}, true
+}
+
+// needsSecondMachine reports whether a running server accepts updates only while it reaches another machine.
+func (o Observation) needsSecondMachine() bool {
+	return slices.ContainsFunc(o.registered, func(s manifest.Server) bool { return len(o.manifest.Holders(s, o.registered)) > 0 })
+}
+
+// riskOfTwoMachines reports whether a model would refuse updates if one of its active machines failed. A third one that is only
+// away is a problem of its own.
+func (o Observation) riskOfTwoMachines(machines []string) (risk activity.Risk, found bool) {
+	if len(machines) != 2 || len(o.manifest.Away(o.registered)) > 0 || !o.needsSecondMachine() {
+		return risk, false
+	}
+
+	third := "start one of its servers on a third machine"
+	switch {
+	case o.Model.ID == "":
+	case len(o.machines) < 3:
+		third = "join a third machine"
+	case o.Model.Servers < 3:
+		third = fmt.Sprintf("jubatus model scale %s 3", shell.Quote(wanted.Base(o.Name)))
+	default:
+		third = "wait until a server is active on a third machine"
+	}
+	return activity.Risk{
+		Cost:   activity.CostUpdates,
+		What:   fmt.Sprintf("%s would stop the updates of %s, because each needs a copy on a second machine", losing(machines), o.model()),
+		Remedy: third + ", or accept updates with one copy by starting both with --copies 1",
 	}, true
 }
 

@@ -40,11 +40,20 @@ func TestRisksOfModels(t *testing.T) {
 	degraded := settled
 	degraded.registered = settled.registered[:3]
 
+	optedOut, thirdAway := placedOn("classifier", "ab"), placedOn("classifier", "abc")
+	optedOut.registered[0].OneCopy, optedOut.registered[1].OneCopy = true, true
+	twoAway := thirdAway
+	thirdAway.registered, twoAway.registered = thirdAway.registered[:2], twoAway.registered[:1]
+
 	for name, test := range map[string]struct {
 		Observation
 		cost, what, remedy string
 	}{
-		"two machines":           {Observation: placedOn("classifier", "aab")},
+		"three machines":         {Observation: placedOn("classifier", "abc")},
+		"two machines":           {placedOn("classifier", "ab"), "updates", "machines a, b would stop the updates", "scale 'my shop' 3"},
+		"two with --copies 1":    {Observation: optedOut},
+		"the third is away":      {Observation: thirdAway},
+		"two are away":           {twoAway, "model", "refuses updates", ""},
 		"rows on two machines":   {Observation: settled},
 		"no servers":             {Observation: placedOn("classifier", "")},
 		"one server":             {placedOn("classifier", "a"), "model", "machine a would lose classifier/my shop", "jubatus model scale 'my shop' 3"},
