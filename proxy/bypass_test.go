@@ -117,6 +117,24 @@ func TestUpdateGoesPastAnOwner(t *testing.T) {
 	})
 }
 
+// An owner with a full disk still answers reads, so it must know that it has missed an update before that is acknowledged.
+func TestAnOwnerThatRefusesAnUpdateIsToldFirst(t *testing.T) {
+	nettest.Simulate(t, func(t *testing.T) {
+		client, servers := setupManaged(t)
+		servers[0].does(func(method string, _ []byte) ([]byte, error) {
+			if method == "clear_row" {
+				return nil, outcome.ReadOnly.With("the disk is full")
+			}
+			return []byte{0xc3}, nil
+		})
+
+		_, err := client.CallArgs(t.Context(), "clear_row", "c", managedKey)
+		if n := servers[0].received(manifest.MissedMethod); err != nil || n != 1 {
+			t.Errorf("the owner has received %d reports: %v", n, err)
+		}
+	})
+}
+
 // A proxy that reaches only one of three machines acknowledges no update.
 func TestStrandedUpdateFails(t *testing.T) {
 	nettest.Simulate(t, func(t *testing.T) {
