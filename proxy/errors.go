@@ -19,6 +19,7 @@ var (
 	errStopping              = errors.New(service.NotReady + ": the proxy is stopping")
 	errNoSecondMachine       = outcome.ReadOnly.With(outcome.NoSecondMachine)
 	errNoSecondCopy          = fmt.Errorf("%w: only one machine has it", outcome.Unconfirmed)
+	errOwnerUnaware          = fmt.Errorf("%w: an owner that has missed it does not know yet", outcome.Unconfirmed)
 	errMethodNotFound  error = outcome.ProxyNoMethod
 )
 

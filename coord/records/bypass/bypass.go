@@ -18,8 +18,6 @@ const (
 	LeaseTime = 500 * time.Millisecond
 	// noticeTime is how long an owner may take to notice a bypass: its lease, plus time for its peers to read the manifest.
 	noticeTime = LeaseTime + 250*time.Millisecond
-	// patience is how long an update waits for the coordination service, which is unreachable from an isolated machine.
-	patience = 2 * time.Second
 
 	// recordLimit ends the attempts to record a bypass, and retryPause is the time between them.
 	recordLimit = time.Minute
@@ -38,9 +36,11 @@ type Recorder struct {
 
 // Notice tracks the recording of one owner's bypass in the manifest.
 type Notice struct {
-	absence  absence
-	deadline time.Time
-	known    chan struct{} // closed when the owner no longer answers as if it were current
+	absence absence
+	store   manifest.Store
+
+	ended chan struct{} // closed when the attempts to record the bypass have ended
+	known bool          // whether the owner then no longer answers as if it were current
 }
 
 // absence identifies the period from one rejoin of an owner to the next.
@@ -62,10 +62,7 @@ func (r *Recorder) Record(routed *manifest.Placement, addr string) *Notice {
 		return n
 	}
 
-	n := &Notice{absence: now, deadline: time.Now(), known: make(chan struct{})}
-	if r.Store.Coordinator.Session().Valid {
-		n.deadline = n.deadline.Add(patience)
-	}
+	n := &Notice{absence: now, store: r.Store, ended: make(chan struct{})}
 	if r.notices == nil {
 		r.notices = map[string]*Notice{}
 	}
@@ -75,7 +72,7 @@ func (r *Recorder) Record(routed *manifest.Placement, addr string) *Notice {
 }
 
 func (r *Recorder) write(ctx context.Context, n *Notice, id string, routed manifest.Stamp) {
-	defer close(n.known)
+	defer close(n.ended)
 	ctx, cancel := context.WithTimeout(ctx, recordLimit)
 	defer cancel()
 
@@ -88,7 +85,7 @@ func (r *Recorder) write(ctx context.Context, n *Notice, id string, routed manif
 		_, err = r.Store.Update(ctx, change)
 	}
 	if err == nil {
-		wait.Sleep(ctx, noticeTime)
+		n.known = wait.Sleep(ctx, noticeTime)
 		return
 	}
 
@@ -99,9 +96,16 @@ func (r *Recorder) write(ctx context.Context, n *Notice, id string, routed manif
 	}
 }
 
-// Await waits until the owner knows of the bypass, or the notice's deadline passes. Later calls return at once.
-func (n *Notice) Await(ctx context.Context) {
-	if left := time.Until(n.deadline); left > 0 {
-		wait.Within(ctx, n.known, left)
+// Await reports whether the update may be acknowledged, which is when the owner knows of the bypass. A slow coordination service
+// delays that. Without a session, it cannot be recorded, and updates continue.
+func (n *Notice) Await(ctx context.Context) bool {
+	for n.store.Coordinator.Session().Valid {
+		if wait.Within(ctx, n.ended, retryPause) {
+			return n.known
+		}
+		if ctx.Err() != nil {
+			return false
+		}
 	}
+	return true
 }

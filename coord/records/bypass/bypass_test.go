@@ -75,7 +75,9 @@ func (c *cluster) change(do func(manifest.Manifest) manifest.Manifest) {
 // bypass returns how long an update waits that has not reached ownerA.
 func (c *cluster) bypass() time.Duration {
 	began := time.Now()
-	c.Record(c.routed, ownerA.Identity.Addr()).Await(c.Context())
+	if !c.Record(c.routed, ownerA.Identity.Addr()).Await(c.Context()) {
+		c.Error("the update may not be acknowledged")
+	}
 	return time.Since(began)
 }
 
@@ -90,7 +92,7 @@ func (c *cluster) recorded() bool {
 func TestFirstUpdateOutlastsTheLease(t *testing.T) {
 	inCluster(t, func(c *cluster) {
 		for absence := range 2 {
-			if waited := c.bypass(); waited <= LeaseTime || waited >= patience {
+			if waited := c.bypass(); waited <= LeaseTime || waited >= time.Second {
 				c.Errorf("absence %d: the first update has waited %v", absence, waited)
 			}
 			if !c.recorded() {
@@ -105,12 +107,12 @@ func TestFirstUpdateOutlastsTheLease(t *testing.T) {
 	})
 }
 
-// Updates do not wait long for a coordination service that is away. The bypass is recorded once that answers.
+// Updates wait for a coordination service that is away only until the session ends. The bypass is recorded once that answers.
 func TestBypassDuringAnOutage(t *testing.T) {
 	for outage, nextUpdate := range map[time.Duration]bool{recordLimit / 2: false, 2 * recordLimit: true} {
 		inCluster(t, func(c *cluster) {
 			c.client.Cut()
-			if waited := c.bypass(); waited > patience {
+			if waited := c.bypass(); waited > coordtest.FakeTimeout {
 				c.Errorf("the update has waited %v", waited)
 			}
 
@@ -125,4 +127,15 @@ func TestBypassDuringAnOutage(t *testing.T) {
 			}
 		})
 	}
+}
+
+// An owner that does not know of the bypass would answer without the update.
+func TestNoTimeoutEndsTheWait(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		ctx, cancel := context.WithTimeout(c.Context(), LeaseTime)
+		defer cancel()
+		if c.Record(c.routed, ownerA.Identity.Addr()).Await(ctx) {
+			c.Error("the update may be acknowledged before the owner's lease has expired")
+		}
+	})
 }
