@@ -2,7 +2,6 @@ package proxy
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"sync"
@@ -75,9 +74,7 @@ func (p *Proxy) Run(ctx context.Context) error {
 
 		// Unregister first, so that others see a clean stop and not a failure.
 		leave()
-		if !errors.Is(context.Cause(ctx), daemon.ErrPause) {
-			p.waitForIncomingCallsToStop()
-		}
+		p.waitForIncomingCallsToStop()
 		stop()
 		return nil
 	case err := <-served:

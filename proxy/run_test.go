@@ -10,6 +10,8 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/integration/testkit/coordtest"
 	"github.com/jubatus/jubatus-go/integration/testkit/poll"
+	"github.com/jubatus/jubatus-go/internal/daemon"
+	"github.com/jubatus/jubatus-go/rpc/service"
 	"github.com/jubatus/jubatus-go/rpc/web/catalog"
 )
 
@@ -51,4 +53,28 @@ func TestAwaitModelsIsBounded(t *testing.T) {
 			t.Errorf("the gateway has waited for %v", waited)
 		}
 	})
+}
+
+// SIGINT stops a process with the cause daemon.ErrPause. Load balancers need the same time to notice that as after SIGTERM.
+func TestStoppingProxyWaitsForBalancers(t *testing.T) {
+	t.Parallel()
+	session := coordtest.NewFake().Open()
+	defer session.Close()
+	log := slog.New(slog.DiscardHandler)
+	view := coord.NewView(session, log)
+	defer view.Close()
+
+	ctx, stop := context.WithCancelCause(t.Context())
+	var stopped time.Time
+	serving := func() {
+		stopped = time.Now()
+		stop(daemon.ErrPause)
+	}
+	classifier, _ := service.Lookup("classifier")
+	err := New(Options{Service: classifier, View: view, Addr: "127.0.0.1", Bind: "127.0.0.1", Serving: serving, Log: log}).Run(ctx)
+
+	// Run opens a real port, so the clock is real. A slow machine only makes the wait longer.
+	if waited := time.Since(stopped); err != nil || waited < drainStep {
+		t.Errorf("the proxy has answered for %v: %v", waited, err)
+	}
 }

@@ -225,11 +225,11 @@ func (b balancer) keepsRolesApart(t *testing.T, asker, writer string) {
 }
 
 // restartInTurn restarts each node once the agent of the one before is ready, as the manual says.
-// It stops them as "jubatus stop" and systemd do. After Ctrl-C, a gateway would not wait for the balancers, and could close a
-// connection on which one has just sent a call.
+// It stops them alternately with Ctrl-C, and as "jubatus stop" and systemd do.
 func (c surrounded) restartInTurn(t *testing.T) {
-	for _, node := range c.nodes {
-		if err := node.Process.Signal(syscall.SIGTERM); err != nil {
+	signals := []os.Signal{syscall.SIGINT, syscall.SIGTERM}
+	for i, node := range c.nodes {
+		if err := node.Process.Signal(signals[i%len(signals)]); err != nil {
 			t.Fatal(err)
 		}
 		node.Exit(t)

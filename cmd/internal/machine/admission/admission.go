@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord/records/routes"
-	"github.com/jubatus/jubatus-go/internal/daemon"
 )
 
 var (
@@ -38,9 +37,9 @@ type Gate struct {
 
 // Run calls serve, which runs a gateway until its context ends. It reports whether the gateway is to start again at once.
 func (a *Gate) Run(ctx context.Context, table *routes.Table, serve func(context.Context) error) (again bool, err error) {
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	a.locked(func() { a.table, a.restart = table, func() { cancel(daemon.ErrPause) } })
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	a.locked(func() { a.table, a.restart = table, cancel })
 	defer a.locked(func() { a.table, a.restart, a.vacated = nil, nil, !a.leaving.IsZero() })
 	err = serve(ctx)
 	return ctx.Err() != nil, err
