@@ -2,6 +2,7 @@ package programs
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"net/netip"
@@ -43,7 +44,8 @@ func (p *process) prefix() string {
 // reportFailure sends a fatal error to the parent process or to standard error, because the log may be a file.
 func (p *process) reportFailure(exit *daemon.ExitError) {
 	reason := exit.Message
-	if p.quick() && exit.Err != nil {
+	bySignal := errors.Is(exit, daemon.ErrPause) || errors.Is(exit, context.Canceled) // such a cause explains nothing
+	if p.quick() && exit.Err != nil && !bySignal {
 		reason = configs.Explain(exit.Err).Error()
 	}
 
