@@ -109,13 +109,11 @@ func repeatServe(t *testing.T) {
 	train := func(s *harness.Server) { s.Post(t, "/v1/train", words) }
 
 	config := hashedConfig(t, 0)
-	for name, args := range map[string][]string{"restart": nil, "--fresh": {"--fresh"}} {
-		levelsOff(t, name, func(int) {
-			s := serve(append(args, "--config", config, "classifier")...)
-			train(s)
-			s.Stop(t)
-		}, folder)
-	}
+	levelsOff(t, "restart", func(int) {
+		s := serve("--config", config, "classifier")
+		train(s)
+		s.Stop(t)
+	}, folder)
 
 	teacher := serve("--config", config, "classifier")
 	levelsOff(t, "load", func(int) {

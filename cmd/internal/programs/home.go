@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"time"
 
@@ -65,30 +66,24 @@ func (h home) checkOutside(paths ...string) error {
 }
 
 // create makes the folder. A folder that it replaces is put aside. That can evict folders that were put aside
-// earlier, but never much larger ones.
+// earlier, but only empty ones.
 func (h home) create() error {
 	if h.replaces {
 		aside := h.path + "." + time.Now().UTC().Format(asideTime) + files.PreviousSuffix
 		if err := os.Rename(h.path, aside); err != nil {
 			return err
 		}
-		if err := files.Prune(files.EndingWith(h.setAside(), aside), learnedSize); err != nil {
+		empty := slices.DeleteFunc(h.setAside(), hasOwnModel)
+		if err := files.Prune(files.EndingWith(empty, aside), func(string) int64 { return 0 }); err != nil {
 			return err
 		}
 	}
 	return os.MkdirAll(h.path, 0o700)
 }
 
-// learnedSize returns the bytes of the models in a folder that was put aside. A model that has learned nothing counts as empty,
-// because its file is not much smaller than that of a model with a few examples.
-func learnedSize(path string) (size int64) {
-	if h := (home{path: path}); h.hasLearned() {
-		size = files.DirSize(h.state())
-	}
-	for _, saved := range files.Glob(path, "*.jubatus") {
-		size += files.DirSize(saved)
-	}
-	return size
+// hasOwnModel reports whether a server has learned or saved anything in a folder that was put aside.
+func hasOwnModel(path string) bool {
+	return home{path: path}.hasLearned() || len(files.Glob(path, "*.jubatus")) > 0
 }
 
 // inUse reports whether a server has locked the state directory.

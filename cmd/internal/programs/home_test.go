@@ -1,6 +1,7 @@
 package programs
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,7 +14,7 @@ import (
 )
 
 // Each start with --fresh leaves a model. The size 0 stands for one that has learned nothing, and has a long log.
-func TestFreshDisplacesNoFullerModel(t *testing.T) {
+func TestFreshDeletesOnlyEmptyModels(t *testing.T) {
 	must := func(err error) {
 		t.Helper()
 		if err != nil {
@@ -22,8 +23,8 @@ func TestFreshDisplacesNoFullerModel(t *testing.T) {
 	}
 	for name, test := range map[string]struct{ sizes, want []int }{
 		"empty models":   {[]int{10, 0, 0, 0, 0}, []int{10, 0, 0}},
-		"small models":   {[]int{9000, 10, 20, 30}, []int{9000, 20, 30}},
-		"similar models": {[]int{9000, 8000, 7000, 6000}, []int{7000, 6000}},
+		"small models":   {[]int{9000, 10, 20, 30}, []int{9000, 10, 20, 30}},
+		"similar models": {[]int{9000, 8000, 7000, 6000}, []int{9000, 8000, 7000, 6000}},
 	} {
 		h := home{path: filepath.Join(t.TempDir(), "stat"), replaces: true}
 		for _, size := range test.sizes {
@@ -49,5 +50,16 @@ func TestFreshDisplacesNoFullerModel(t *testing.T) {
 		if !slices.Equal(got, test.want) {
 			t.Errorf("%s: %v stay, want %v", name, got, test.want)
 		}
+	}
+}
+
+func TestSavedModelKeepsItsFolder(t *testing.T) {
+	h := home{path: t.TempDir()}
+	err := errors.Join(os.Mkdir(h.state(), 0o700), checkpoint.Write(h.state(), 1, modelfile.System{Type: "stat"}, []byte{0}, nil))
+	if err != nil || hasOwnModel(h.path) {
+		t.Errorf("an empty model counts: %v", err)
+	}
+	if err := os.WriteFile(filepath.Join(h.path, "saved.jubatus"), nil, 0o600); err != nil || !hasOwnModel(h.path) {
+		t.Errorf("a saved model does not count: %v", err)
 	}
 }
