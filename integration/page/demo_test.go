@@ -2,6 +2,7 @@ package page
 
 import (
 	"net"
+	"net/http"
 	"os"
 	"os/exec"
 	"regexp"
@@ -61,10 +62,28 @@ func TestDemo(t *testing.T) {
 			}
 		}
 	})
+	t.Run("Closed", func(t *testing.T) { expectClosed(t, page) })
 	t.Run("Page", func(t *testing.T) { useDemoPage(t, page, text, pids) })
 }
 
 var demoMember = regexp.MustCompile(`etcd member (127\S+)`)
+
+// expectClosed checks that the demo's server gives no role to a caller whose account it cannot know.
+func expectClosed(t *testing.T, page string) {
+	request, err := http.NewRequestWithContext(t.Context(), http.MethodPost, page+"v1/get_labels", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	request.Header.Set("X-Forwarded-For", "192.0.2.1")
+	response, err := http.DefaultClient.Do(request)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusUnauthorized {
+		t.Errorf("a forwarded call gets %s", response.Status)
+	}
+}
 
 func portIsFree(addr string) bool {
 	l, err := net.Listen("tcp", addr)

@@ -11,6 +11,7 @@ import (
 	"log/slog"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"strings"
 	"syscall"
 	"time"
@@ -23,6 +24,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord/ensemble"
 	"github.com/jubatus/jubatus-go/coord/etcd"
 	"github.com/jubatus/jubatus-go/internal/shell"
+	"github.com/jubatus/jubatus-go/rpc/access/cert"
 )
 
 const (
@@ -44,7 +46,9 @@ func Command() *cli.Command {
 sentences and with Fisher's iris data. Shows the accuracy of each server on other data,
 before and after the servers share what they have learned. Then kills the node of etcd's
 leader and deletes its disk while a client sends updates. It replaces that node, and fails
-unless every server has every acknowledged update.`,
+unless every server has every acknowledged update.
+
+The nodes have certificates, like those of "jubatus up". On Linux, they refuse other accounts.`,
 		Flags: []cli.Flag{
 			&cli.BoolFlag{Name: "keep", Usage: "leave the cluster running, and show how to use it"},
 		},
@@ -69,7 +73,7 @@ func run(ctx context.Context, out io.Writer, keep bool) (err error) {
 	if err != nil {
 		return fmt.Errorf("make a temporary folder: %w", err)
 	}
-	if err := os.Unsetenv(coordination.TLSVariable); err != nil { // it is a cluster of its own, on loopback
+	if err := os.Unsetenv(coordination.TLSVariable); err != nil { // it is a cluster of its own
 		return err
 	}
 	f, err := newFleet(dir, keep)
@@ -120,7 +124,7 @@ func run(ctx context.Context, out io.Writer, keep bool) (err error) {
 func introduce(ctx context.Context, out io.Writer, f *fleet) error {
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
-	c, err := etcd.Open(ctx, etcd.Config{Endpoints: ensemble.Addrs(f.slots), Logger: slog.New(slog.DiscardHandler)})
+	c, err := etcd.Open(ctx, etcd.Config{Endpoints: ensemble.Addrs(f.slots), TLS: f.certs, Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		return fmt.Errorf("connect to the cluster: %w", err)
 	}
@@ -172,14 +176,22 @@ These are its servers. If you kill one, its etcd member ends too, and the page s
 Ask it from your programs:
   %[1]s call %[2]s %[3]s classify '{"text": "stormcloud in the forecast"}'
   %[1]s call %[2]s %[3]s get_status
-  %[1]s jubaconfig -c read -t %[4]s -n %[3]s --cluster %[5]s
+  %[1]s jubaconfig -c read -t %[4]s -n %[3]s --cluster %[5]s --tls %[9]s
 Look at etcd's members, its leader and its keys:
-  %[8]s --endpoints %[5]s member list -w table
-  %[8]s --endpoints %[5]s endpoint status -w table
-  %[8]s --endpoints %[5]s get --prefix /jubatus --keys-only
+  %[8]s member list -w table
+  %[8]s endpoint status -w table
+  %[8]s get --prefix /jubatus --keys-only
 Its logs are in %[6]s. Stop it:
   kill %[7]s && sleep 15 && rm -r %[6]s
-`, shell.Quote(f.self), f.proxyList(), name, typ, ensemble.String(f.slots), shell.Quote(f.dir), strings.Join(f.pids(), " "), etcdctl(os.Environ()))
+`, shell.Quote(f.self), f.proxyList(), name, typ, ensemble.String(f.slots), shell.Quote(f.dir), strings.Join(f.pids(), " "),
+		etcdctl(os.Environ())+" "+f.etcdctlOptions(), shell.Quote(f.certs.Dir()))
+}
+
+// etcdctlOptions returns the options with which etcdctl reaches the members.
+func (f *fleet) etcdctlOptions() string {
+	file := func(name string) string { return shell.Quote(filepath.Join(f.certs.Dir(), name)) }
+	return fmt.Sprintf("--endpoints %s --cacert %s --cert %s --key %s",
+		ensemble.String(f.slots), file(cert.AuthorityFile), file(cert.CertFile), file(cert.KeyFile))
 }
 
 // etcdctl returns the command that runs etcdctl without an environment's settings for another cluster.

@@ -20,6 +20,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord/ensemble"
 	"github.com/jubatus/jubatus-go/docs"
 	"github.com/jubatus/jubatus-go/internal/wait"
+	"github.com/jubatus/jubatus-go/rpc/access/cert"
 )
 
 const host = "127.0.0.1"
@@ -32,6 +33,7 @@ var showOptions = []string{"--interval_sec", "0", "--interval_count", "0", "--zo
 type fleet struct {
 	dir     string
 	self    string // the path of this program
+	certs   *cert.Folder
 	slots   []ensemble.Slot
 	nodes   []*node
 	proxies []*node // one for each node, in the same order
@@ -63,7 +65,7 @@ func (n *node) kill() ([]string, error) {
 	return pids, err
 }
 
-// newFleet chooses ports. A fleet to keep gets a copy of the program, because "go run"
+// newFleet chooses ports, and creates certificates. A fleet to keep gets a copy of the program, because "go run"
 // deletes the executable.
 func newFleet(dir string, keep bool) (*fleet, error) {
 	self, err := os.Executable()
@@ -79,7 +81,11 @@ func newFleet(dir string, keep bool) (*fleet, error) {
 	if err != nil {
 		return nil, err
 	}
-	f := &fleet{dir: dir, self: self}
+	certs, err := createCertificates(filepath.Join(dir, "tls"))
+	if err != nil {
+		return nil, fmt.Errorf("create certificates: %w", err)
+	}
+	f := &fleet{dir: dir, self: self, certs: certs}
 	for i := range servers {
 		port := first + 4*i
 		slot := ensemble.Slot{Host: host, Port: port + 1, PeerPort: port + 2}
@@ -88,6 +94,22 @@ func newFleet(dir string, keep bool) (*fleet, error) {
 		f.proxies = append(f.proxies, &node{name: fmt.Sprint("proxy ", i+1), port: port + 3, slot: ensemble.SlotNone})
 	}
 	return f, nil
+}
+
+// certificateLifetime is how long a cluster that is left running works.
+const certificateLifetime = 365 * 24 * time.Hour
+
+// createCertificates writes the folder that all nodes share. Without one, they would trust every account of this machine.
+func createCertificates(dir string) (*cert.Folder, error) {
+	authority, err := cert.NewAuthority()
+	if err != nil {
+		return nil, err
+	}
+	node := cert.Subject{Caller: cert.Caller{Name: host, Role: cert.Node}, Addrs: []net.IP{net.ParseIP(host)}}
+	if err := authority.WriteFolder(dir, node, certificateLifetime); err != nil {
+		return nil, err
+	}
+	return cert.Open(dir)
 }
 
 // install copies the program into a folder.
@@ -155,7 +177,10 @@ func (f *fleet) launchServer(n *node, args ...string) error {
 func (f *fleet) launch(program string, n *node, args ...string) (err error) {
 	port := strconv.Itoa(n.port)
 	n.disk = filepath.Join(f.dir, program+"_"+port)
-	common := []string{program, "-b", host, "-p", port, "--cluster", ensemble.String(f.slots), "--coord_slot", n.slot, "--coord_dir", n.disk}
+	common := []string{
+		program, "-b", host, "-p", port, "--tls", f.certs.Dir(),
+		"--cluster", ensemble.String(f.slots), "--coord_slot", n.slot, "--coord_dir", n.disk,
+	}
 
 	// The nodes share an address, so they need names to count as different machines.
 	env := append(os.Environ(), coordination.MachineVariable+"="+n.name)
@@ -235,7 +260,7 @@ func (n *node) ready(ctx context.Context) error {
 // awaitLeader returns the node of etcd's leader, once the members of all started nodes vote.
 func (f *fleet) awaitLeader(ctx context.Context) (leader *node, err error) {
 	err = f.until(ctx, func(ctx context.Context) error {
-		answers := ensemble.Ask(ctx, nil, ensemble.Addrs(f.slots))
+		answers := ensemble.Ask(ctx, f.certs, ensemble.Addrs(f.slots))
 		leader = nil
 		for _, n := range f.nodes {
 			switch a := answers[n.slot]; {
