@@ -48,7 +48,7 @@ type planner struct {
 }
 
 // plan takes the next step toward the desired state of each model in r, such as placing a server, and stores the
-// changes. If no model changes, it advances the removal of machines.
+// changes. If no model changes, it lets automatic models grow, or else advances the removal of machines.
 func (p *planner) plan(ctx context.Context, r Record, machines []Machine, now time.Time) (err error) {
 	// A removed machine can still have a session after its certificate was revoked. That machine must neither get
 	// servers nor be expected to plan.
@@ -81,6 +81,10 @@ func (p *planner) plan(ctx context.Context, r Record, machines []Machine, now ti
 		if len(changes) > 0 && (foreign || time.Since(began) >= maxPlanBatchTime) {
 			break
 		}
+	}
+
+	if len(changes) == 0 {
+		changes = growModels(r, f)
 	}
 
 	// Storing the changes starts another round, which advances the removal of machines with the new record.

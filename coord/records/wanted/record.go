@@ -79,8 +79,11 @@ type Model struct {
 	ID   string `json:"id"`
 	Type string `json:"type"`
 
-	// Servers is the number of servers that the user has asked for.
+	// Servers is the number of servers that the model should have.
 	Servers int `json:"servers"`
+	// Automatic is set if the user has asked for no particular number. The planner then raises Servers as machines join.
+	// Release 1.10.0 drops this field when it writes the Record, which leaves the model with its present number.
+	Automatic bool `json:"automatic,omitempty"`
 	// Restored is the name of the backup file (Source.File) from which the model was last restored. Servers that
 	// started before that restore must restart.
 	Restored string `json:"restored,omitempty"`
@@ -252,7 +255,7 @@ func (r Record) Restore(configs map[string]string, source Source) map[string]Mod
 	for name, config := range configs {
 		if m := r.Models[name]; !m.Deleted {
 			m = Model{
-				ID: m.ID, Type: m.Type, Servers: m.Servers, Machines: m.Machines,
+				ID: m.ID, Type: m.Type, Servers: m.Servers, Automatic: m.Automatic, Machines: m.Machines,
 				Restored: source.File, NextConfig: cmp.Or(config, m.NextConfig), Source: &source,
 				Challenger: m.Challenger, Family: m.Family, Versions: m.Versions, Lineage: m.Lineage,
 				Trial: m.Trial,

@@ -81,14 +81,18 @@ func (r *run) withServers(f func(*backup.Servers) error) error {
 
 type scaleOptions struct {
 	commonOptions
-	servers int // the argument N
+	servers   int  // the argument N
+	automatic bool // whether the argument is "auto" instead
 }
 
 func (o *scaleOptions) flags() []cli.Flag { return []cli.Flag{o.waitFlag()} }
 
 func (o *scaleOptions) parse(args []string) (err error) {
+	if o.automatic = args[1] == "auto"; o.automatic {
+		return nil
+	}
 	if o.servers, err = strconv.Atoi(args[1]); err != nil {
-		return fmt.Errorf("%q is not a number of servers", args[1])
+		return fmt.Errorf("%q is not a number of servers, or auto", args[1])
 	}
 	return nil
 }
@@ -100,29 +104,33 @@ func (r *run) scale(o *scaleOptions) error {
 		return err
 	}
 	name := r.args[0]
+	before, machines, err := r.machines()
+	if err != nil {
+		return err
+	}
 	n := o.servers
+	if o.automatic { // a machine that is away keeps its server
+		n = min(max(len(before.Staying(machines)), m.Servers), wanted.UsualServers)
+	}
 	if m.Fixed() && n != m.Servers {
 		return fmt.Errorf("the values of stat do not move between servers in edition 1, or until each key has two owners: "+
 			"export %s, delete it, and create it --from the file with --servers %d", name, n)
 	}
-	_, machines, err := r.machines()
-	if err == nil {
-		_, err = r.network.ProbedMachines(r.ctx, r.c) // so that no rows move to a disk that hangs
-	}
+	_, err = r.network.ProbedMachines(r.ctx, r.c) // so that no rows move to a disk that hangs
 	if err == nil {
 		err = r.change(m, func(record wanted.Record, now *wanted.Model) (err error) {
 			if other, ok := record.Models[wanted.Rival(m.cluster)]; ok {
-				other.Servers = n
+				other.Servers, other.Automatic = n, o.automatic
 				record.Models[wanted.Rival(m.cluster)] = other
 			}
 			if n > now.Servers || n < 1 {
 				err = checkRoom(record, m.cluster, n, machines)
 			}
-			now.Servers = n
+			now.Servers, now.Automatic = n, o.automatic
 			return err
 		})
 	}
-	m.Servers = n
+	m.Servers, m.Automatic = n, o.automatic
 	if err != nil {
 		return err
 	}
@@ -132,6 +140,9 @@ func (r *run) scale(o *scaleOptions) error {
 // awaitServers waits until a model has its number of servers, and reports that.
 func (r *run) awaitServers(m recorded) error {
 	err := r.await(m, func(o diagnosis.Observation) error {
+		if m.Automatic && o.Model.Automatic { // a machine may have joined meanwhile
+			m.Servers = o.Model.Servers
+		}
 		if o.Model.Servers != m.Servers {
 			return fmt.Errorf("another command has scaled %s to %s meanwhile", m.name, backup.Count(o.Model.Servers))
 		}

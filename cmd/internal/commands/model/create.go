@@ -23,9 +23,6 @@ import (
 	"github.com/jubatus/jubatus-go/learner/disk/newmodel"
 )
 
-// usualServers is the largest number of servers that a model gets by default.
-const usualServers = 3
-
 type createOptions struct {
 	commonOptions
 	typ     string
@@ -38,7 +35,7 @@ func (o *createOptions) flags() []cli.Flag {
 	return append([]cli.Flag{
 		o.waitFlag(),
 		&cli.StringFlag{Name: "type", Usage: "one of " + configs.Types(), Destination: &o.typ},
-		&cli.IntFlag{Name: "servers", Usage: "how many servers it has", DefaultText: "one for each machine, at most 3", Action: o.servers.Set},
+		&cli.IntFlag{Name: "servers", Usage: "how many servers it has", DefaultText: "one for each machine, also as more join, up to 3", Action: o.servers.Set},
 		&cli.StringFlag{Name: "config", Usage: "`FILE` with its configuration; default: that of jubatus config TYPE", Destination: &o.source.config},
 		o.source.fromFlag(),
 	}, o.keep.flags()...)
@@ -101,9 +98,9 @@ func (r *run) create(o *createOptions) error {
 	if err != nil {
 		return err
 	}
-	m.Servers = o.servers.Value
-	if !o.servers.Given {
-		m.Servers = min(len(before.Staying(machines)), usualServers)
+	m.Servers, m.Automatic = o.servers.Value, !o.servers.Given
+	if m.Automatic {
+		m.Servers = min(len(before.Staying(machines)), wanted.UsualServers)
 	}
 	if policy.Keeps() {
 		m.Versions = wanted.Versions{ID: versions.NewID(name), Policy: policy}

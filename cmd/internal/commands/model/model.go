@@ -23,7 +23,8 @@ func Command() *cli.Command {
 				Name: "list", Usage: "list the models with their servers",
 			}, new(listOptions), inCluster, (*run).list),
 			subcommand(command.Spec{
-				Name: "scale", Usage: "change the number of a model's servers", Args: "NAME N",
+				Name: "scale", Usage: "change the number of a model's servers", Args: "NAME N|auto",
+				Description: "With auto, the model has one server for each machine, also as more join, up to 3.",
 			}, new(scaleOptions), inCluster, (*run).scale),
 			subcommand(command.Spec{
 				Name: "update", Usage: "change a model's configuration, which restarts its servers, or which versions it keeps", Args: "NAME",

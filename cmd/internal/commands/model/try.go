@@ -119,7 +119,8 @@ func (r *run) try(o *tryOptions) error {
 	}
 
 	next.Challenger = true
-	next.Servers, next.Family = m.Servers, m.FamilyID()
+	next.Servers, next.Automatic = m.Servers, m.Automatic
+	next.Family = m.FamilyID()
 	if len(o.source.from) == 0 {
 		next.Trial = wanted.Trial{Empty: true, EarlierRows: r.warnOfRows(m.Type, m.cluster)}
 	}
