@@ -83,6 +83,10 @@ type Options struct {
 	// DefaultState is set if the user has not chosen State; see durable.Options.Default.
 	DefaultState bool
 
+	// ZooKeeperState returns the default directory for a server on ZooKeeper whose model has edition 2 or a later one. It
+	// is nil if State does not depend on the edition.
+	ZooKeeperState func() (string, error)
+
 	// Sync says which failures an acknowledged update survives. By default, it survives a power failure.
 	Sync durable.Sync
 	// OneCopy is set if the server acknowledges updates that no other machine of its cluster has.

@@ -12,9 +12,30 @@ import (
 	"github.com/jubatus/jubatus-go/learner/disk/durable"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/engine/config"
+	"github.com/jubatus/jubatus-go/learner/engine/edition"
 )
 
 // This file connects a server with its state directory, if it has one.
+
+// useDefaultStateOnZooKeeper gives the server its default directory, unless its model has edition 1. Such a model behaves as
+// on the original's servers, which may be in the same cluster. The configuration must have been loaded.
+func (s *Server) useDefaultStateOnZooKeeper() error {
+	if s.opts.ZooKeeperState == nil {
+		return nil
+	}
+	if number, _, _ := edition.Read(s.model.config); number == edition.First { // the engine has accepted the configuration
+		return nil
+	}
+
+	dir, err := s.opts.ZooKeeperState()
+	if err != nil {
+		return err
+	}
+	s.opts.State, s.opts.DefaultState = dir, true
+	s.unshared.UseDefaultState(dir)
+	s.log.Info("the state directory is " + dir)
+	return nil
+}
 
 func (s *Server) newStore() *durable.Store {
 	o := durable.Options{

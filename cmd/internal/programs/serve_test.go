@@ -59,7 +59,7 @@ options:
       --call_timeout            time out of a call that converts data or searches (sec); 0: none (int [=60])
       --max_model               size of the model in memory at which it drops features or learns no more, such as 2GB; by default 75 % of the memory, and at most half of the container's or machine's, or a third in a cluster (string [=])
       --max_models              maximum number of saved models; 0: no limit (int [=1000])
-      --state                   directory in which the server keeps all that it learns, to continue after a restart, or none; with --cluster, there is one by default (string [=])
+      --state                   directory in which the server keeps all that it learns, to continue after a restart, or none; in a cluster, there is one by default, except for edition 1 on ZooKeeper (string [=])
       --sync                    what answered calls survive with a state directory: process (kill -9), second or always (power failures) (string [=always])
       --accept_loss             let the cluster continue with the newest model that is left, although its servers had more on disk before
       --keep_every              time between versions of a standalone model that changes, such as 10m; the state directory remembers it (string [=])

@@ -58,6 +58,8 @@ type server struct {
 	stateDir                   string          // the state directory that is used; empty if there is none
 	defaultDir                 bool            // whether stateDir is the default directory
 	agentState                 *statedir.State // the directory that an agent offers; may be nil
+
+	zooKeeperState func() (string, error) // as in learner.Options
 }
 
 // Run executes the command and returns its exit code.
@@ -222,12 +224,13 @@ func (r *server) newServer() (*learner.Server, error) {
 		ConfigPath: r.configPath,
 		ModelPath:  r.modelPath,
 
-		State:        r.stateDir,
-		DefaultState: r.defaultDir,
-		AgentState:   r.agentState,
-		Sync:         durable.Sync(r.sync),
-		OneCopy:      r.copies == oneCopy,
-		Checkpoint:   startCheckpoint,
+		State:          r.stateDir,
+		DefaultState:   r.defaultDir,
+		ZooKeeperState: r.zooKeeperState,
+		AgentState:     r.agentState,
+		Sync:           durable.Sync(r.sync),
+		OneCopy:        r.copies == oneCopy,
+		Checkpoint:     startCheckpoint,
 
 		Coordinator:       r.location.String(),
 		ZooKeeperTimeout:  r.ZooKeeperTimeout,

@@ -8,8 +8,10 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/folders"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/files"
+	"github.com/jubatus/jubatus-go/internal/statedir"
 	"github.com/jubatus/jubatus-go/learner/cluster/mix"
 	"github.com/jubatus/jubatus-go/learner/disk/durable"
+	"github.com/jubatus/jubatus-go/rpc/service"
 )
 
 // noState is the value of --state for servers that keep nothing.
@@ -20,7 +22,7 @@ const oneCopy, twoCopies = "1", "2"
 
 // declareState declares the options to keep what a server learns.
 func (r *server) declareState(o *option.Set) {
-	o.StringVar(&r.state, "state", 0, "directory in which the server keeps all that it learns, to continue after a restart, or none; with --cluster, there is one by default", "")
+	o.StringVar(&r.state, "state", 0, "directory in which the server keeps all that it learns, to continue after a restart, or none; in a cluster, there is one by default, except for edition 1 on ZooKeeper", "")
 	o.StringVar(&r.sync, "sync", 0, "what answered calls survive with a state directory: process (kill -9), second or always (power failures)",
 		string(durable.Always), string(durable.Process), string(durable.Second), string(durable.Always))
 	o.StringVar(&r.copies, "copies", 0, "how many machines must have an update before it is answered, if the model has several: 2, or 1 to keep learning alone",
@@ -30,9 +32,14 @@ func (r *server) declareState(o *option.Set) {
 
 // settleState checks the options of declareState, and determines the state directory.
 func (r *server) settleState() (err error) {
+	hasDefault := r.state == "" && !r.location.IsZero() && r.mixer == mix.LinearMixer
+	_, hasAgent := statedir.FromEnvironment()
+	needsState := r.options.Given("sync") || r.acceptLoss
 	switch {
-	case r.state == "" && r.location.Cluster != "" && r.mixer == mix.LinearMixer:
+	case hasDefault && r.location.Cluster != "", hasDefault && !hasAgent && needsState:
 		return r.settleDefaultState()
+	case hasDefault && !hasAgent:
+		r.zooKeeperState = r.defaultState
 	case r.state != "" && r.state != noState:
 		if r.state, err = filepath.Abs(r.state); err != nil {
 			return r.fatal(err)
@@ -52,7 +59,7 @@ func (r *server) settleDefaultState() (err error) {
 		return nil
 	}
 	if r.stateDir, err = r.defaultState(); err != nil {
-		return r.fatal(fmt.Errorf("there is no default state directory, so choose one with --state, or none: %w", err))
+		return r.fatal(err)
 	}
 	r.defaultDir = true
 	return nil
@@ -65,9 +72,19 @@ func (r *server) defaultState() (string, error) {
 	if base == "" {
 		var err error
 		if base, err = files.StateDir(); err != nil {
-			return "", err
+			return "", fmt.Errorf("there is no default state directory, so choose one with --state, or none: %w", err)
 		}
 	}
 	self := coord.Identity{Host: r.addr, Port: r.Port}
-	return filepath.Join(folders.States(base, r.typ, r.name), self.String()), nil
+	if r.location.Cluster != "" {
+		return filepath.Join(folders.States(base, r.typ, r.name), self.String()), nil
+	}
+
+	dir := filepath.Join(folders.States(filepath.Join(base, "zookeeper"), r.typ, r.name), self.String())
+	// On ZooKeeper, rows belong to an address. So their directory has a folder to itself, in which no other server looks
+	// for an unused one.
+	if table, _ := service.Lookup(r.typ); table.Divided {
+		dir = filepath.Join(dir, "state")
+	}
+	return dir, nil
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/cluster/mix"
 )
 
-// Servers of clusters that need no ZooKeeper have a state directory by default.
+// Servers of clusters have a state directory by default. On ZooKeeper, that depends on the model's edition.
 func TestStateDirectory(t *testing.T) {
 	dir := t.TempDir()
 	config := filepath.Join(dir, "config.json")
@@ -24,16 +24,24 @@ func TestStateDirectory(t *testing.T) {
 	coord, home := filepath.Join(dir, "coord"), filepath.Join(dir, "home")
 	cluster := []string{"--cluster", "a:1", "-n", "a/b c", "-b", "10.0.0.1", "-p", "9200"}
 	const own = "servers/stat_a%2Fb+c/10.0.0.1_9200"
+	zooKeeper := append([]string{"-z", "a:1"}, cluster[2:]...)
+	onZooKeeper := home + "/jubatus/zookeeper/" + own + "/state"
 	tests := []struct {
 		name    string
 		args    []string
 		home    string
 		cluster string // in the environment
+		agent   string // likewise
 		want    string
+		later   string // the directory for a model of edition 2 or a later one
 		wantErr string
 	}{
 		{name: "standalone", args: []string{"-f", config}, cluster: "a:1"},
-		{name: "ZooKeeper", args: []string{"-z", "a:1", "-n", "x"}},
+		{name: "ZooKeeper", args: zooKeeper, later: onZooKeeper},
+		{name: "ZooKeeper, none", args: append(zooKeeper, "--state", "none")},
+		{name: "ZooKeeper, sync", args: append(zooKeeper, "--sync", "second"), want: onZooKeeper},
+		{name: "ZooKeeper, rows are pushed", args: append(zooKeeper, "--mixer", mix.RandomMixer)},
+		{name: "ZooKeeper, with an agent", args: zooKeeper, agent: `{"dir": "given"}`},
 		{name: "cluster", args: cluster, want: home + "/jubatus/" + own},
 		{name: "environment", args: cluster[2:], cluster: "a:1", want: home + "/jubatus/" + own},
 		{name: "coordination data elsewhere", args: append(cluster, "--coord_dir", coord), want: filepath.Join(coord, own)},
@@ -55,6 +63,7 @@ func TestStateDirectory(t *testing.T) {
 			}
 			t.Setenv("XDG_STATE_HOME", test.home)
 			t.Setenv("JUBATUS_CLUSTER", test.cluster)
+			t.Setenv("JUBATUS_AGENT_STATE", test.agent)
 			t.Setenv("ZK", "")
 			t.Setenv("HOME", "")
 			r := Server{Type: "stat", Stdout: io.Discard, Stderr: io.Discard}.declare()
@@ -77,6 +86,13 @@ func TestStateDirectory(t *testing.T) {
 			}
 			if r.stateDir != test.want {
 				t.Errorf("state directory %q, want %q", r.stateDir, test.want)
+			}
+			var later string
+			if r.zooKeeperState != nil {
+				later, err = r.zooKeeperState()
+			}
+			if later != test.later || err != nil {
+				t.Errorf("state directory for later editions %q, %v, want %q", later, err, test.later)
 			}
 		})
 	}

@@ -77,6 +77,9 @@ func New(server Server) *Persister {
 	return &Persister{server: server, state: server.State, file: file{path: server.SavePath, dir: server.DataDir, log: server.Log}}
 }
 
+// UseDefaultState gives the server a state directory that counts like one of its options. It must be called before Resume.
+func (p *Persister) UseDefaultState(dir string) { p.state = dir }
+
 // Resume begins a new state directory with the file that the previous server at this address has saved.
 func (p *Persister) Resume() error {
 	path := p.server.ModelPath
