@@ -61,6 +61,7 @@ options:
       --max_models              maximum number of saved models; 0: no limit (int [=1000])
       --state                   directory in which the server keeps all that it learns, to continue after a restart, or none; in a cluster, there is one by default, except for edition 1 on ZooKeeper (string [=])
       --sync                    what answered calls survive with a state directory: process (kill -9), second or always (power failures) (string [=always])
+      --copies                  how many machines must have an update before it is answered, if the model has several: 2, or 1 to keep learning alone (string [=2])
       --accept_loss             let the cluster continue with the newest model that is left, although its servers had more on disk before
       --keep_every              time between versions of a standalone model that changes, such as 10m; the state directory remembers it (string [=])
       --keep_for                time for which versions are kept, such as 30d, or 0 for none; the state directory remembers it (string [=])
