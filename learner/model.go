@@ -8,6 +8,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord/records/changes"
 	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/learner/cluster/mix"
 	"github.com/jubatus/jubatus-go/learner/disk/durable"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/engine/config"
@@ -87,6 +88,7 @@ func (s *servedModel) newEngine(cfg *config.Value, remote bool) (engine.Engine, 
 	env := engine.Env{ID: s.opts.serverID(), Now: s.opts.Now, Log: s.log, RemoteConfig: remote, Predicted: s.opts.Predicted, VersionBefore: s.archivedVersionNumberAt}
 	if s.cluster != nil {
 		env.Cluster, env.CompatibilityMode, env.Peers = true, s.opts.CompatibilityMode, s.cluster
+		env.LinearMixer = s.opts.Mixer == mix.LinearMixer
 		env.Epoch = func() uint64 { return s.version.Epoch }
 	}
 	return s.factory(cfg, env)
@@ -97,6 +99,7 @@ func (s *servedModel) newDetachedEngine() (engine.Engine, error) {
 	env := engine.Env{ID: s.opts.serverID(), Now: s.opts.Now, Log: slog.New(slog.DiscardHandler)}
 	if s.cluster != nil {
 		env.Cluster, env.CompatibilityMode, env.Peers = true, s.opts.CompatibilityMode, engine.Alone{}
+		env.LinearMixer = s.opts.Mixer == mix.LinearMixer
 	}
 	return s.factory(s.config, env)
 }

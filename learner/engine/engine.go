@@ -20,6 +20,9 @@ type Env struct {
 	// Cluster is set if the model will be mixed with those of other servers.
 	Cluster bool
 
+	// LinearMixer is set if the cluster mixes by linear MIX, and not with a push mixer.
+	LinearMixer bool
+
 	// CompatibilityMode is set if some servers of the cluster may run the original C++ Jubatus. The engine must then keep its
 	// counts, such as the document frequencies of features, in the same way as the original.
 	CompatibilityMode bool

@@ -2,6 +2,7 @@ package anomaly
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"strconv"
@@ -22,6 +23,7 @@ type lightLOF struct {
 	settings
 	engine.Parts // [rows, statistics], preceded by the unlearner if there is one
 	index        *knn.Index
+	indexMixable engine.Mixable // the index's part in MIX
 	rankings     *similar.Rankings
 	densities    *rowtable.Table // kdist and lrd of the rows, by id
 
@@ -52,6 +54,7 @@ func newLightLOF(s settings, env engine.Env) (method, error) {
 		settings: s, index: index, rankings: similar.NewRankings(knn.NewMeasurer(index), s.k),
 		densities: rowtable.New(env.ID, rowtable.Double(), rowtable.Double()),
 	}
+	l.indexMixable = cmp.Or(index.UseStamps(env), engine.Mixable(index))
 	l.Parts = unlearner.Parts(s.unlearner, l.index, l.densities)
 	if s.unlearner != nil {
 		s.unlearner.OnEvict(func(id string) { l.evict([]byte(id)) })
@@ -149,7 +152,7 @@ func (l *lightLOF) refresh(set *rowSet) {
 func (l *lightLOF) addAll(ids [][]byte, list []*sample) (stored []int, err error) {
 	l.affected.reset()
 	for i, x := range list {
-		if l.same(x) {
+		if l.index.ChangedLater(ids[i]) || l.same(x) {
 			continue
 		}
 		if err := l.index.Set(ids[i], &x.query); err != nil {
@@ -312,4 +315,4 @@ func (l *lightLOF) Status(set func(key, value string)) {
 }
 
 // Mixables implements vectors.Model.
-func (l *lightLOF) Mixables() []engine.Mixable { return []engine.Mixable{l.index, l.densities} }
+func (l *lightLOF) Mixables() []engine.Mixable { return []engine.Mixable{l.indexMixable, l.densities} }

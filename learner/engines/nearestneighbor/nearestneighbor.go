@@ -2,6 +2,7 @@
 package nearestneighbor
 
 import (
+	"cmp"
 	"errors"
 	"strconv"
 
@@ -26,6 +27,7 @@ type NearestNeighbor struct{ *vectors.Engine[*model] }
 // start or the last clear.
 type model struct {
 	store
+	mixable engine.Mixable // the rows' part in MIX
 	updates uint64
 	cluster bool
 
@@ -36,8 +38,9 @@ type store interface {
 	similar.Rows
 	// NearestTo is like Nearest for the stored data of a row.
 	NearestTo(row, limit int, dst []topk.Match) []topk.Match
-	// Superseded is like the method of that name in package rowtable.
+	// Superseded and UseStamps are like the methods of these names in package rowtable.
 	Superseded(c *engine.Call, id []byte) bool
+	UseStamps(env engine.Env) engine.Mixable
 }
 
 // New builds a nearest neighbor engine from its configuration. Errors are those
@@ -53,7 +56,11 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 		options.Searches = true
 	}
 	e, err := vectors.Build(cfg, options, env, func(method string, parameter *config.Value, env engine.Env) (*model, error) {
-		return newModel(options.Edition, method, parameter, env)
+		m, err := newModel(options.Edition, method, parameter, env)
+		if err == nil {
+			m.mixable = cmp.Or(m.UseStamps(env), engine.Mixable(m.store))
+		}
+		return m, err
 	}, "euclid", "cosine")
 	if err != nil {
 		return nil, err
@@ -217,4 +224,4 @@ func (m *model) Status(set func(key, value string)) {
 }
 
 // Mixables implements vectors.Model.
-func (m *model) Mixables() []engine.Mixable { return []engine.Mixable{m.store} }
+func (m *model) Mixables() []engine.Mixable { return []engine.Mixable{m.mixable} }

@@ -66,6 +66,12 @@ func New(e edition.Edition, method string, env engine.Env) *Index {
 	return x
 }
 
+// UseStamps is like the method of that name in package rowtable.
+func (x *Index) UseStamps(env engine.Env) engine.Mixable {
+	env.CompatibilityMode = false // no server of the original has these methods
+	return x.table.UseStamps(env)
+}
+
 // Hash implements similar.Rows.
 func (x *Index) Hash(v *fv.Vector, q *signature.Query) { q.Vector = v }
 

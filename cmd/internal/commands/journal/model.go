@@ -41,6 +41,7 @@ func newStore(dir, id string, log *slog.Logger) (*durable.Store, error) {
 	env := engine.Env{ID: id, Now: time.Now, Log: log}
 	if o.Cluster != "" {
 		env.Cluster, env.CompatibilityMode, env.Peers = true, o.CompatibilityMode, engine.Alone{}
+		env.LinearMixer = true
 	}
 	e, err := factory(parsed, env)
 	if err != nil {

@@ -3,6 +3,7 @@ package rowtable
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 
@@ -43,12 +44,8 @@ type sharing struct {
 // messages is an extension of the original's. Push mixers do not support it.
 func (t *Table) ShareRemovals() { t.removals = map[string]uint64{} }
 
-// markDeleted records that a row was deleted, so that Put does not restore it.
+// markDeleted records that a row was deleted only on this server, so that Put does not restore it.
 func (t *Table) markDeleted(id []byte, v version) {
-	if t.removals != nil {
-		t.removals[string(id)] = t.clock
-		return
-	}
 	if !t.sending || v.owner() != 0 || v.clock() >= t.sent {
 		return
 	}
@@ -63,6 +60,7 @@ func (t *Table) markAllDeleted() {
 	t.marks, t.shared, t.deleted = nil, 0, nil
 	t.cleared = t.sending
 	clear(t.removals)
+	clear(t.backdated)
 }
 
 // Version implements engine.Mixable.
@@ -83,7 +81,7 @@ func (t *Table) Diff(b []byte) []byte {
 	const header = 5
 	start := len(b)
 	b = append(b, make([]byte, header)...)
-	b = t.appendNewer(b, known, t.removals)
+	b = t.appendNewer(b, known, t.sendBackdated(), t.removals)
 	var h [header]byte
 	n := copy(b[start:], mpack.AppendRawHeader(h[:0], len(b)-start-header))
 	if n < header {
@@ -95,16 +93,17 @@ func (t *Table) Diff(b []byte) []byte {
 // Requeue implements engine.Requeuer.
 func (t *Table) Requeue() { t.sending, t.deleted, t.cleared = false, nil, false }
 
-// appendNewer appends the rows that are later than the marks of their owners, and
-// removals.
-func (t *Table) appendNewer(b []byte, marks []uint64, removals map[string]uint64) []byte {
-	newer := func(v version) bool {
+// appendNewer appends the rows that are later than the marks of their owners, the backdated
+// rows, and removals.
+func (t *Table) appendNewer(b []byte, marks []uint64, backdated map[int]bool, removals map[string]uint64) []byte {
+	newer := func(row int) bool {
+		v := t.versions.at(row)
 		owner := v.owner()
-		return int(owner) >= len(marks) || v.clock() >= marks[owner]
+		return int(owner) >= len(marks) || v.clock() >= marks[owner] || len(backdated) > 0 && backdated[row]
 	}
 	n := len(removals)
 	for row := range t.Len() {
-		if newer(t.versions.at(row)) {
+		if newer(row) {
 			n++
 		}
 	}
@@ -116,7 +115,7 @@ func (t *Table) appendNewer(b []byte, marks []uint64, removals map[string]uint64
 		}
 	}
 	for row := range t.Len() {
-		if newer(t.versions.at(row)) {
+		if newer(row) {
 			b = t.appendRow(b, row, writers)
 		}
 	}
@@ -224,6 +223,9 @@ func (t *Table) Put(r *mpack.Reader) (ok bool, err error) {
 	rows := mpack.NewReader(raw)
 	if err := t.enter(&rows, t.sending); err != nil {
 		return false, err
+	}
+	if t.sending {
+		maps.DeleteFunc(t.backdated, func(_ string, sent bool) bool { return sent })
 	}
 	t.Requeue()
 	t.puts++
@@ -333,6 +335,7 @@ func (t *Table) enterRow(x *record, echo bool, removed map[string]uint64) error 
 // enterRemoval removes a row that a server has removed, unless it was set again later. Once this
 // server's own removal comes back in a MIX result, all other servers have it.
 func (t *Table) enterRemoval(x *record, own bool) {
+	t.addTombstone(x.id, x.clock)
 	if clock, ok := t.removals[string(x.id)]; ok && own && clock == x.clock {
 		delete(t.removals, string(x.id))
 	}
@@ -425,5 +428,5 @@ func (t *Table) Pull(argument *mpack.Reader, b []byte) ([]byte, error) {
 	if err := d.Err(); err != nil {
 		return b, err
 	}
-	return t.appendNewer(b, marks, nil), nil
+	return t.appendNewer(b, marks, nil, nil), nil
 }

@@ -60,12 +60,13 @@ func (c Column) String() string {
 //
 //	[[id…], rows, [[[owner], time]…], [[[type, bits], [value…]]…], clock, {id: position}]
 //
-// If there are removals to share, {id: time} follows.
+// If there are removals to share or tombstones, {id: time} follows.
 // A value is a number for each word of a signature, or a double. Vectors are encoded by
 // package neighbors or package points.
 func (t *Table) Pack(b []byte) []byte {
 	n, parts := t.Len(), 6
-	if len(t.removals) > 0 {
+	removals := t.packedRemovals()
+	if len(removals) > 0 {
 		parts++
 	}
 	b = mpack.AppendArrayHeader(b, parts)
@@ -88,14 +89,24 @@ func (t *Table) Pack(b []byte) []byte {
 		b = mpack.AppendRaw(b, t.ID(row))
 		b = mpack.AppendUint(b, uint64(row))
 	}
-	if len(t.removals) > 0 {
-		b = mpack.AppendMapHeader(b, len(t.removals))
-		for id, clock := range t.removals {
+	if len(removals) > 0 {
+		b = mpack.AppendMapHeader(b, len(removals))
+		for id, clock := range removals {
 			b = mpack.AppendRaw(b, id)
 			b = mpack.AppendUint(b, clock)
 		}
 	}
 	return b
+}
+
+// packedRemovals returns the removals to share, and one more whose id has the tombstones.
+func (t *Table) packedRemovals() map[string]uint64 {
+	if len(t.tombstones) == 0 {
+		return t.removals
+	}
+	removals := map[string]uint64{string(t.tombstones.encode()): 0}
+	maps.Copy(removals, t.removals)
+	return removals
 }
 
 func (t *Table) appendVersion(b []byte, v version) []byte {
@@ -143,6 +154,7 @@ func (t *Table) Unpack(r *mpack.Reader, from engine.Source) (commit func(), err 
 		t.changes++
 		t.marks, t.shared = nil, 0
 		clear(t.removals)
+		clear(t.backdated)
 		if t.removals != nil && from == engine.FromFile {
 			maps.Copy(t.removals, removals)
 		}
@@ -202,7 +214,12 @@ func (t *Table) unpack(d *mpack.Decoder) (c content, removals map[string]uint64)
 		removals = map[string]uint64{}
 		for range d.Map() {
 			id, clock := d.Raw(), readClock(d)
-			removals[string(id)] = clock
+			if !c.tombstones.decode(id) {
+				removals[string(id)] = clock
+			}
+		}
+		if t.now == nil {
+			clear(c.tombstones)
 		}
 	}
 	return c, removals

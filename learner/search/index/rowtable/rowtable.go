@@ -55,6 +55,7 @@ type Table struct {
 	self   string
 	content
 	sharing
+	stamps
 	changes uint64
 }
 
@@ -65,7 +66,9 @@ type content struct {
 	versions versions
 	owners   []string // the first is the table's own
 	numbers  map[string]uint32
-	clock    uint64
+	clock    uint64 // later than all times in the table
+
+	tombstones tombstones // only a table with stamps adds any
 }
 
 // column contains the values of a column in the order of rows.
@@ -103,6 +106,7 @@ func (t *Table) newContent() content {
 	c := content{
 		ids: rowids.New(), columns: make([]column, len(t.schema)),
 		owners: []string{t.self}, numbers: map[string]uint32{t.self: 0},
+		tombstones: tombstones{},
 	}
 	for i, s := range t.schema {
 		if s.kind == vectors {
@@ -167,13 +171,15 @@ func (t *Table) Set(id []byte) (row int, err error) {
 	if t.clock >= maxClock {
 		return 0, ErrFull
 	}
-	v := newVersion(0, t.clock)
+	time := t.changeTime()
+	v := newVersion(0, time)
 	if row = t.ids.Find(id); row >= 0 {
 		t.versions.set(row, v)
 	} else if row, err = t.append(id, v); err != nil {
 		return 0, err
 	}
-	t.clock++
+	t.noteSet(id, time)
+	t.clock = max(t.clock, time+1)
 	t.changes++
 	return row, nil
 }
@@ -219,17 +225,25 @@ func (c *column) grow(schema Column) {
 // Remove removes the row with an id on this server and reports whether there was
 // one.
 func (t *Table) Remove(id []byte) bool {
-	row := t.ids.Find(id)
-	if row < 0 {
+	row, found := t.Find(id)
+	mayArrive := t.stamp != 0 && t.removals != nil // another server may not have shared the row yet
+	if !found && !mayArrive {
 		return false
 	}
-	t.markDeleted(id, t.versions.at(row))
-	t.drop(row)
-	if t.clock < maxClock {
-		t.clock++
+
+	time := t.changeTime()
+	if t.removals != nil {
+		t.removals[string(id)] = time
+		t.addTombstone(id, time)
+	} else {
+		t.markDeleted(id, t.versions.at(row))
 	}
+	if found {
+		t.drop(row)
+	}
+	t.clock = min(max(t.clock, time+1), maxClock)
 	t.changes++
-	return true
+	return found
 }
 
 // Evict removes the row with an id, if there is one. Unlike Remove, it never affects other servers.
