@@ -127,6 +127,9 @@ func (c *committer) Broadcast(ctx context.Context, call engine.Change) ([]byte, 
 			if err == nil {
 				err = c.checkSecondMachine(c.Member.Cached(), registered)
 			}
+			if err == nil {
+				err = c.shareCopiesOfAbsentMembers(ctx, registered)
+			}
 			if err != nil {
 				return err
 			}
@@ -157,6 +160,18 @@ func (c *committer) Broadcast(ctx context.Context, call engine.Change) ([]byte, 
 		}
 	}
 	return b.outcome.Result, b.outcome.Err
+}
+
+// shareCopiesOfAbsentMembers makes the holders of absent members replay their copies in the next round. Otherwise, they would
+// do so after a commit, and an older update could bring back a label that the commit has deleted.
+func (c *committer) shareCopiesOfAbsentMembers(ctx context.Context, registered manifest.Servers) error {
+	for id := range c.Member.Cached().Roster {
+		if !registered.Has(id) {
+			_, err := c.Mix(ctx, nil) // a holder replays the copies of the servers that have missed the last round
+			return err
+		}
+	}
+	return nil
 }
 
 var errNoSecondMachine = errors.New(outcome.NoSecondMachine)
