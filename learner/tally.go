@@ -31,7 +31,7 @@ func (t *changeCounters) counterFor(m *service.Method) func(examples int) {
 	switch {
 	case m.Role != service.Write && m.Role != service.Node || m.Lock == service.Analysis:
 		return nil
-	case m.Role == service.Node || m.Deletes || m.Commits:
+	case m.Routing == service.Internal || m.Deletes || m.Commits:
 		return func(int) { t.changes.Add(1) }
 	case m.Routing == service.Broadcast:
 		to = &t.shared

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/procinfo"
+	"github.com/jubatus/jubatus-go/learner/cluster/mix"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/service"
 	"github.com/jubatus/jubatus-go/rpc/wire/workload"
@@ -33,6 +34,10 @@ func (s *servedModel) hasLearningServer() bool {
 		return false
 	}
 	method, ok := s.config.Member("method")
+	if ok && method.Str == "baseline" {
+		// Otherwise, documents have no second copy unless all servers receive them.
+		return s.cluster.member.Epochs && s.opts.State != "" && s.opts.Mixer == mix.LinearMixer
+	}
 	return ok && workload.LearnsBestOnOneServer(method.Str)
 }
 

@@ -154,6 +154,9 @@ type Service struct {
 // and proxies call on every server. Any other name requires the role Node.
 func (s *Service) RoleOf(method string) Role {
 	if m, ok := s.Method(method); ok {
+		if m.Role == Node && m.Routing != Internal { // a proxy needs no higher role than for the client's call
+			return Write
+		}
 		return m.Role
 	}
 	for _, m := range unnamedMethods {

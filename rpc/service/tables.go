@@ -129,6 +129,12 @@ func internalWriteMethod(name, doc string, a argSpecs, r resultSpec) Method {
 	return m
 }
 
+// onlyForProxies returns m, marked so that clients lack it. Proxies call it in place of another method.
+func onlyForProxies(m Method) Method {
+	m.Role = Node
+	return m
+}
+
 // internalReadMethod returns a method that only reads the model, and that only servers call on each other.
 func internalReadMethod(name, doc string, a argSpecs, r resultSpec) Method {
 	m := anyServerRead(name, doc, a, r)

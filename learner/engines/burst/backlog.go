@@ -8,8 +8,9 @@ import (
 // backlog has documents that the series have not counted yet, so that a call need not visit every keyword. It takes
 // only documents of batches that all series have. When a series catches up has no effect on its results.
 type backlog struct {
-	mu      sync.Mutex // lets queries catch up, although they share the model's lock
-	batches []deferred
+	mu       sync.Mutex // lets queries catch up, although they share the model's lock
+	batches  []deferred
+	onlyHere bool // whether no other server receives the present documents
 }
 
 // maxDeferred limits the batches of a backlog. Documents for further ones are counted at once.
@@ -63,7 +64,7 @@ func (b *baseline) apply(d *deferred, i int) {
 
 	s, missing := b.series[i], d.bySeries[i]
 	batch, _ := s.change(d.index, &b.options)
-	s.add(batch, count{d.all - missing.counted, missing.relevant})
+	s.add(batch, count{d.all - missing.counted, missing.relevant}, b.backlog.onlyHere)
 	d.bySeries[i] = lag{counted: d.all}
 }
 

@@ -25,6 +25,7 @@ type baseline struct {
 	relevant  []int32  // by keyword, in documents that have not been counted yet
 	hits      []int    // the keywords whose count in relevant is not 0
 	unsettled bool     // whether the present call has changed all series
+	diffSent  bool     // whether a diff waits for its result
 	mixables  []engine.Mixable
 
 	uncounted, discarded lossWarning
@@ -66,7 +67,8 @@ func newBaseline(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 // Handlers implements engine.Engine.
 func (b *baseline) Handlers() map[string]engine.Handler {
 	return map[string]engine.Handler{
-		"add_documents":              b.addDocuments,
+		"add_documents":              func(c *engine.Call) error { return b.addDocuments(c, false) },
+		"count_documents":            func(c *engine.Call) error { return b.addDocuments(c, true) },
 		"get_result":                 engine.Append1(func(out []byte, name string) ([]byte, error) { return b.result(out, name, b.now) }),
 		"get_result_at":              b.resultAt,
 		"get_all_bursted_results":    engine.Append0(func(out []byte) []byte { return b.bursts(out, b.now) }),
@@ -117,8 +119,9 @@ func (b *baseline) clear() (bool, error) {
 	return true, nil
 }
 
-// addDocuments counts documents and returns how many of them were counted for every keyword.
-func (b *baseline) addDocuments(c *engine.Call) error {
+// addDocuments counts documents and returns how many of them were counted for every keyword. onlyHere is set if no
+// other server receives them.
+func (b *baseline) addDocuments(c *engine.Call, onlyHere bool) error {
 	rest := c.Args
 	check := mpack.Decode(&rest) // a list that is malformed anywhere changes nothing
 	for range check.Array() {
@@ -128,6 +131,10 @@ func (b *baseline) addDocuments(c *engine.Call) error {
 		return err
 	}
 	c.Acquire()
+	if b.backlog.onlyHere != onlyHere {
+		b.closeBacklog()
+		b.backlog.onlyHere = onlyHere
+	}
 	if b.scanner == nil {
 		b.scanner, b.relevant = newScanner(b.keywords(), rowBudget), make([]int32, len(b.series))
 		b.found = make([]uint64, b.scanner.words())
@@ -222,10 +229,10 @@ func (b *baseline) countInSeries(index float64, n int32) (inAll, opens bool) {
 		if isNew {
 			opened++
 		}
-		if batch.own.all <= math.MaxInt32-n {
-			s.add(batch, count{n, b.relevant[i]})
+		if batch.count().all <= math.MaxInt32-n {
+			s.add(batch, count{n, b.relevant[i]}, b.backlog.onlyHere)
 		}
-		highest = max(highest, batch.own.all)
+		highest = max(highest, batch.count().all)
 	}
 
 	if opened > 0 {

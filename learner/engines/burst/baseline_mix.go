@@ -37,39 +37,80 @@ func (b *baseline) diff() counts {
 				sent.insert(s.name, batch.index, batch.own)
 			}
 		}
+		for batch := range s.unmixed {
+			batch.sent = batch.unshared
+		}
 		s.since, s.mixing = none, true
 	}
+	b.diffSent = true
 	return sent
 }
 
-func (b *baseline) put(all counts) {
+// put applies a result without sums, in which a server of an earlier release has had a part. The documents that this server
+// has sent become its own, so that the next result has them if its counts are the highest.
+func (b *baseline) put(highest counts) {
+	b.closeBacklog()
+	for _, s := range b.series {
+		for batch := range s.unmixed {
+			if sent := batch.sent; sent.all > 0 {
+				batch.dropSent()
+				s.add(batch, sent, false)
+			}
+		}
+	}
+	b.merge(highest, nil)
+}
+
+// merge applies the highest counts of all servers, and adds the sums of their unshared documents.
+func (b *baseline) merge(highest, added counts) {
 	b.closeBacklog()
 
 	for _, s := range b.series {
+		for i := range s.retired {
+			s.retired[i].dropSent()
+		}
+		s.retired = slices.DeleteFunc(s.retired, func(b tally) bool { return b.unshared.all == 0 })
 		s.oldest = s.since
-		if !s.mixing {
-			continue
-		}
-		for _, index := range slices.Sorted(maps.Keys(all[s.name])) {
-			batch, opened := s.change(index, &b.options)
-			if batch != nil {
-				batch.others = larger(batch.others, all[s.name][index])
-			}
 
-			// Another server may still have a misplaced batch that this one has discarded or missed.
-			suspect := b.now != -maxIndex && b.options.isFarAhead(index, b.now)
-			if opened && !suspect {
-				b.now = max(b.now, index)
+		// A server that has sent no diff needs the sums all the same, because no later result repeats them.
+		switch {
+		case s.mixing:
+			b.mergeSeries(s, highest[s.name], added[s.name])
+		case !b.diffSent:
+			b.mergeSeries(s, nil, added[s.name])
+		}
+	}
+	b.diffSent = false
+}
+
+func (b *baseline) mergeSeries(s *series, highest, added map[float64]count) {
+	indexes := slices.AppendSeq(slices.Collect(maps.Keys(highest)), maps.Keys(added))
+	slices.Sort(indexes)
+	for _, index := range slices.Compact(indexes) {
+		batch, opened := s.change(index, &b.options)
+		if batch != nil {
+			batch.others = larger(batch.others, highest[index])
+			if sum, ok := added[index]; ok {
+				s.addSum(batch, sum)
 			}
 		}
-		s.settle()
+
+		// Another server may still have a misplaced batch that this one has discarded or missed.
+		suspect := b.now != -maxIndex && b.options.isFarAhead(index, b.now)
+		if opened && !suspect {
+			b.now = max(b.now, index)
+		}
 	}
+	s.settle()
 }
 
 // Requeue implements engine.Requeuer.
 func (x countsMixable) Requeue() {
 	for _, s := range x.baseline.series {
 		s.since = s.oldest
+		for batch := range s.unmixed {
+			batch.sent = count{}
+		}
 	}
 }
 

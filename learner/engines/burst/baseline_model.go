@@ -19,10 +19,19 @@ func (b *baseline) Pack(out []byte) []byte {
 	out = mpack.AppendMapHeader(out, len(b.series))
 	for _, s := range b.series {
 		out = s.origin.append(mpack.AppendArrayHeader(s.appendParameters(out), 3))
-		out = mpack.AppendArrayHeader(mpack.AppendFloat64(out, s.oldest), len(s.batches))
-		for _, batch := range s.batches {
+		oldest := s.oldest
+		if s.hasUnshared() {
+			oldest = withUnshared
+		}
+		out = mpack.AppendArrayHeader(mpack.AppendFloat64(out, oldest), len(s.batches))
+		for i := range s.batches {
+			batch := &s.batches[i]
+			own := batch.own
+			if batch.unshared.all > 0 {
+				own = batch.count()
+			}
 			out = mpack.AppendInt(mpack.AppendArrayHeader(out, 3), int64(batch.index))
-			out = batch.others.append(batch.own.append(out))
+			out = batch.others.append(own.append(out))
 		}
 	}
 	return out
@@ -46,19 +55,16 @@ func (b *baseline) Unpack(r *mpack.Reader, from engine.Source) (commit func(), e
 		return nil, err
 	}
 	for _, s := range all {
+		if from == engine.FromPeer {
+			s.continueFromPeer()
+		}
 		s.settle()
-		if from != engine.FromPeer {
-			continue
-		}
-		s.oldest, s.since = none, none
-		for i := range s.batches {
-			s.batches[i].own = s.batches[i].count()
-		}
 	}
 	return func() {
 		b.closeBacklog()
 		b.series, b.scanner = all, nil
 		b.now = now
+		b.diffSent = false
 	}, nil
 }
 

@@ -122,11 +122,15 @@ func newWatcher(t testing.TB) watcher {
 
 // send adds documents to a batch, and returns how many were counted.
 func (w watcher) send(index, all, relevant int) value {
+	return w.ask("add_documents", documentsOf(index, all, relevant))
+}
+
+func documentsOf(index, all, relevant int) list {
 	documents := make(list, all)
 	for i := range documents {
 		documents[i] = doc(float64(10*index+i%10), map[bool]string{true: "a k", false: "a"}[i < relevant])
 	}
-	return w.ask("add_documents", documents)
+	return documents
 }
 
 func (w watcher) bursting() bool { return len(w.ask("get_all_bursted_results").(goldentest.Map)) > 0 }

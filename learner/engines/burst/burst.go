@@ -20,6 +20,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine/config"
 	"github.com/jubatus/jubatus-go/learner/engine/edition"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
+	"github.com/jubatus/jubatus-go/rpc/outcome"
 )
 
 // Burst is the engine of the burst service with the original's method.
@@ -68,6 +69,7 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 func (b *Burst) Handlers() map[string]engine.Handler {
 	return map[string]engine.Handler{
 		"add_documents":              b.addDocuments,
+		"count_documents":            func(*engine.Call) error { return outcome.NoMethod }, // MIX cannot add up counts
 		"get_result":                 func(c *engine.Call) error { return b.getResult(c, true) },
 		"get_result_at":              func(c *engine.Call) error { return b.getResult(c, false) },
 		"get_all_bursted_results":    func(c *engine.Call) error { return b.getBursts(c, true) },

@@ -11,6 +11,7 @@ type series struct {
 	*keyword
 	origin  trend   // the trend after the batches that were dropped
 	batches []tally // the batches with documents, the oldest first
+	retired []tally // batches with unshared documents that have left the history
 	settled int     // how many batches have a valid trend
 	mixing  bool    // whether the result of a MIX may have counts for this keyword, not for a removed one
 
@@ -18,16 +19,19 @@ type series struct {
 	discarded int      // how many batches have been discarded as misplaced since the last report
 }
 
-// tally has the documents of one batch. All servers receive all documents, though not at the same
+// tally has the documents of one batch. All servers receive those of add_documents, though not at the same
 // moment, so the counts of others are kept apart: adding to them would count some documents twice.
 type tally struct {
 	index       float64
 	own, others count // others is the highest count of any server in a MIX
 	before      trend
+
+	// unshared has the documents that only this server has, and sent those of them that are in the last diff.
+	unshared, sent count
 }
 
-// count returns the more complete count.
-func (b *tally) count() count { return larger(b.own, b.others) }
+// count returns all documents that this server knows of.
+func (b *tally) count() count { return larger(b.own, b.others).plus(b.unshared) }
 
 func larger(a, b count) count {
 	if cmp.Or(cmp.Compare(a.all, b.all), cmp.Compare(a.relevant, b.relevant)) < 0 {
@@ -72,14 +76,19 @@ func (s *series) makeRoom(index float64, at int, o *options) bool {
 	}
 
 	s.origin, _ = s.judge(&s.batches[0], s.origin)
+	s.retire(s.batches[0])
 	s.batches = s.batches[1:]
 	s.settled = max(s.settled-1, 0)
 	return true
 }
 
-// add counts this server's documents in a batch that change has returned.
-func (s *series) add(b *tally, c count) {
-	b.own = count{b.own.all + c.all, b.own.relevant + c.relevant}
+// add counts this server's documents in a batch that change has returned. onlyHere is set if no other server receives them.
+func (s *series) add(b *tally, c count, onlyHere bool) {
+	if onlyHere {
+		b.unshared = b.unshared.plus(c)
+	} else {
+		b.own = b.own.plus(c)
+	}
 	s.oldest, s.since = min(s.oldest, b.index), min(s.since, b.index)
 }
 

@@ -36,6 +36,10 @@ func ClassOf(s *service.Service, m *service.Method) Class {
 		return Update
 	}
 
+	if s.Type == "burst" {
+		return burstClasses[m.Name]
+	}
+
 	supervised := s.Type == "classifier" || s.Type == "regression"
 	benefits := supervised || s.Type == "bandit"
 	oneServer := m.Routing == service.Random || m.Routing == service.Issuer
@@ -52,6 +56,13 @@ func ClassOf(s *service.Service, m *service.Method) Class {
 		return Query
 	}
 	return Other
+}
+
+// burstClasses has the methods of burst whose class is not Other.
+var burstClasses = map[string]Class{
+	"count_documents": Update,
+	"get_result":      Query, "get_result_at": Query,
+	"get_all_bursted_results": Query, "get_all_bursted_results_at": Query,
 }
 
 // Writes reports whether the calls of the class change the model.

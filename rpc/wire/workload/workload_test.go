@@ -24,6 +24,9 @@ func TestClassOf(t *testing.T) {
 		"bandit.choose": Choice, "bandit.choose_among": Choice, "bandit.reward": Update, "bandit.train": Update,
 		"regression.estimate": Query, "regression.explain": Query, "regression.get_columns": Query, "regression.get_example": Query,
 		"regression.estimate_quantiles": Query,
+
+		"burst.count_documents": Update, "burst.get_result": Query, "burst.get_result_at": Query,
+		"burst.get_all_bursted_results": Query, "burst.get_all_bursted_results_at": Query,
 	}
 	if !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
