@@ -130,7 +130,9 @@ func TestPredictionsThatEndEarlyGetNoDefault(t *testing.T) {
 	if s.Add([]byte("c"), nil); s.count() != 2 {
 		t.Errorf("a full disk has %d predictions", s.count())
 	}
-	s.Due() // the model refuses them for now
+	if early := s.Due(); len(early) != 1 || !early[0].Discarded() { // the model refuses them for now
+		t.Errorf("the early lessons are %+v", early)
+	}
 	now = now.Add(time.Hour)
 	if got := lessons(t, s); !slices.Equal(got, []string{"b=yes"}) {
 		t.Errorf("got %q", got)
