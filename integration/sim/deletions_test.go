@@ -13,7 +13,9 @@ func TestACopyDoesNotBringBackADeletedLabel(t *testing.T) {
 		learning, other := s.machines[0], s.machines[2]
 		s.trainFirst("deleted")
 		s.trainFirst("kept")
+		session := learning.server.session
 		s.kill(learning)
+		session.Expire() // before any round of MIX has missed the server
 
 		_, err := s.call(other.addr(), "delete_label", "deleted")
 		check(t, err)
