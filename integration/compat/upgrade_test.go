@@ -69,7 +69,8 @@ func TestRollingUpgrade(t *testing.T) {
 	}
 	old.run(t, "jubactl", "-c", "restart", "-s", "jubaclassifier", "--wait", deadline.Seconds(), cluster)
 	m := c.awaitManifest(t)
-	if m.Cluster != first.Cluster || m.Epoch != first.Epoch || !maps.Equal(m.Roster, first.Roster) {
+	sameMember := func(a, b manifest.Member) bool { return a.Address == b.Address && a.Disk == b.Disk }
+	if m.Cluster != first.Cluster || m.Epoch != first.Epoch || !maps.EqualFunc(m.Roster, first.Roster, sameMember) {
 		t.Errorf("the manifest was %+v, and is %+v", first, m)
 	}
 	load.awaitProgress(t)
@@ -83,7 +84,7 @@ func TestRollingUpgrade(t *testing.T) {
 		if got := status["program_version"]; got != version.Program {
 			t.Errorf("the server %s has the version %q, want %s", id, got, version.Program)
 		}
-		if got := m.Roster[status["server_id"]]; got != (manifest.Member{Address: strings.Replace(id, "_", ":", 1), Disk: true}) {
+		if got := m.Roster[status["server_id"]]; got != (manifest.Member{Address: strings.Replace(id, "_", ":", 1), Disk: true, Machine: "127.0.0.1"}) {
 			t.Errorf("the server %s has the id %q, and the roster is %v", id, status["server_id"], m.Roster)
 		}
 		servers = append(servers, &process{addr: strings.Replace(id, "_", ":", 1)})
