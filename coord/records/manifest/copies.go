@@ -45,6 +45,15 @@ func (m Manifest) sharesMachine(id string, with Server, registered Servers) bool
 	return machine == with.Machine
 }
 
+// CopiedElsewhere reports whether the members in ids share a machine, and have given all their acknowledged updates to holders on
+// other ones. It is false if there is a ring, whose keys have owners instead; see Covered.
+func (m Manifest) CopiedElsewhere(ids []string) bool {
+	return m.Ring.Copies == 0 && !slices.ContainsFunc(ids, func(id string) bool {
+		member := m.Roster[id]
+		return member.OneCopy || member.Machine == "" || member.Machine != m.Roster[ids[0]].Machine
+	})
+}
+
 // Replicated reports whether an update of a key may be acknowledged once the members at addrs have it.
 func (m Manifest) Replicated(addrs ...string) bool {
 	var ids []string

@@ -2,6 +2,7 @@ package manifest
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 )
 
@@ -66,6 +67,17 @@ func TestReplicated(t *testing.T) {
 		}
 		if got := test.m.Replicated(addrs...); got != test.want {
 			t.Errorf("%s: got %t", name, got)
+		}
+	}
+}
+
+func TestCopiedElsewhere(t *testing.T) {
+	m := Manifest{Roster: map[string]Member{
+		"a1": {Machine: "a"}, "a2": {Machine: "a"}, "b1": {Machine: "b"}, "alone": {Machine: "c", OneCopy: true}, "unnamed": {},
+	}}
+	for ids, want := range map[string]bool{"a1": true, "a1 a2": true, "a1 b1": false, "alone": false, "unnamed": false} {
+		if got := m.CopiedElsewhere(strings.Fields(ids)); got != want {
+			t.Errorf("%s: got %t", ids, got)
 		}
 	}
 }

@@ -138,31 +138,34 @@ func TestImmovable(t *testing.T) {
 	}
 }
 
-// A model gives up servers without a session only if they are in the way of one that has to hand over rows.
+// A model gives up servers without a session only if they are in the way of one that has to hand over rows, or that is to
+// remain alone.
 func TestWhichServersAreGivenUp(t *testing.T) {
 	degraded := machineNamed("c")
 	degraded.Degraded = true
 	away := map[string]time.Duration{"c": reconnectGrace}
 
 	for name, test := range map[string]struct {
+		servers int
 		ring    bool
 		members string
 		census  serverCounts
 		want    bool
 	}{
-		"a server hands over its rows": {true, "abc", serverCounts{2, 2, away}, true},
-		"the servers have no rows":     {false, "abc", serverCounts{2, 2, away}, false},
-		"a server is joining":          {true, "abc", serverCounts{2, 1, away}, false},
-		"no member is away":            {true, "ab", serverCounts{2, 2, nil}, false},
+		"a server hands over its rows": {1, true, "abc", serverCounts{2, 2, away}, true},
+		"one server remains":           {1, false, "abc", serverCounts{2, 2, away}, true},
+		"the servers have no rows":     {2, false, "abc", serverCounts{2, 2, away}, false},
+		"a server is joining":          {1, true, "abc", serverCounts{2, 1, away}, false},
+		"no member is away":            {1, true, "ab", serverCounts{2, 2, nil}, false},
 	} {
 		h := holdings(2, test.members, "ab")
 		f := machineOverview{serverCount: placedOn("ab"), modelOwnsRows: test.ring, absentFor: away}
-		if got := shouldDropDisconnectedServers(Model{Servers: 1, Machines: placedOn("abc")}, f, test.census, h); got != test.want {
+		if got := shouldDropDisconnectedServers(Model{Servers: test.servers, Machines: placedOn("abc")}, f, test.census, h); got != test.want {
 			t.Errorf("%s: an absent machine is given up: %t", name, got)
 		}
 
 		f.connected = []Machine{degraded}
-		if _, got := machineToEvictServersFrom(Model{Servers: 1, Machines: placedOn("ab")}, f, test.census, h); got != test.want {
+		if _, got := machineToEvictServersFrom(Model{Servers: test.servers, Machines: placedOn("ab")}, f, test.census, h); got != test.want {
 			t.Errorf("%s: a degraded machine is given up: %t", name, got)
 		}
 	}

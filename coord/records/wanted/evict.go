@@ -67,6 +67,19 @@ func (h Holdings) Dispensable(machine Machine) bool {
 	return len(unknown) == 0
 }
 
+// mayEvict reports whether m can give up its unregistered servers on a degraded machine. A model that shrinks to one server
+// cannot wait for their reports, and relies on the second copies of their updates.
+func (h Holdings) mayEvict(m Model, machine Machine) bool {
+	offline := h.offlineMembersOn(machine)
+	onlyThese := len(offline) == len(h.Manifest.Away(h.Registered))
+	return h.Dispensable(machine) || m.Servers == 1 && onlyThese && h.Manifest.CopiedElsewhere(offline)
+}
+
+// mayDropOffline reports whether the registered servers have all data of the members without a session.
+func (h Holdings) mayDropOffline() bool {
+	return h.Manifest.Covered(h.Registered.Has) || h.Manifest.CopiedElsewhere(h.Manifest.Away(h.Registered))
+}
+
 // Immovable reports whether m may have data that exist only on machine and cannot be moved off it. The caller must pass
 // a degraded machine.
 func (h Holdings) Immovable(m Model, machine Machine) bool {
@@ -84,8 +97,8 @@ func (h Holdings) Immovable(m Model, machine Machine) bool {
 // machineToEvictServersFrom returns a degraded machine whose faulty, unregistered servers of m should be removed from
 // the model now.
 //
-// That is only necessary if the machine is leaving, or if a surplus server cannot leave because it would have to hand
-// rows to the faulty servers. Otherwise, the faulty servers stay until the fault has ended, because only their health
+// That is only necessary if the machine is leaving, or if the faulty servers hinder the model's shrinking; see
+// hindersShrinking. Otherwise, the faulty servers stay until the fault has ended, because only their health
 // reports keep new servers off the machine.
 func machineToEvictServersFrom(m Model, f machineOverview, c serverCounts, h Holdings) (_ Machine, found bool) {
 	if !f.canSpareSurplusServers(m, c) {
@@ -93,9 +106,9 @@ func machineToEvictServersFrom(m Model, f machineOverview, c serverCounts, h Hol
 	}
 
 	for _, machine := range f.connected {
-		inTheWay := machine.Degraded && (f.leaving[machine.Name] || f.hasSurplusServerWithRows(m))
+		inTheWay := machine.Degraded && (f.leaving[machine.Name] || f.hindersShrinking(m))
 		hasServers := f.faultyServers[machine.Name] > 0 || len(h.offlineMembersOn(machine)) > 0
-		if inTheWay && hasServers && h.Dispensable(machine) {
+		if inTheWay && hasServers && h.mayEvict(m, machine) {
 			return machine, true
 		}
 	}
@@ -103,8 +116,8 @@ func machineToEvictServersFrom(m Model, f machineOverview, c serverCounts, h Hol
 }
 
 // shouldDropDisconnectedServers reports whether the servers of m on disconnected machines should be dropped from the
-// model's manifest now. That is necessary when a surplus server has to leave: it must hand its rows to all members, and
-// cannot reach the disconnected ones. The dropped servers stay in m.Machines, and rejoin if their machines return.
+// model's manifest now. That is necessary if they hinder the model's shrinking; see hindersShrinking.
+// The dropped servers stay in m.Machines, and rejoin if their machines return.
 func shouldDropDisconnectedServers(m Model, f machineOverview, c serverCounts, h Holdings) bool {
 	absent := 0
 	for name, duration := range f.absentFor {
@@ -113,13 +126,15 @@ func shouldDropDisconnectedServers(m Model, f machineOverview, c serverCounts, h
 		}
 	}
 	onlyAbsent := len(c.awayFor) > 0 && len(c.awayFor) <= absent
-	return onlyAbsent && f.canSpareSurplusServers(m, c) && f.hasSurplusServerWithRows(m) && h.Manifest.Covered(h.Registered.Has)
+	return onlyAbsent && f.canSpareSurplusServers(m, c) && f.hindersShrinking(m) && h.mayDropOffline()
 }
 
-// hasSurplusServerWithRows reports whether m has a surplus server that must hand its rows to the others.
-func (f machineOverview) hasSurplusServerWithRows(m Model) bool {
+// hindersShrinking reports whether members of m that cannot be reached keep it from working with the wanted number of servers.
+// A surplus server must hand its rows to all members. And a single server refuses updates as long as another machine has a
+// member, which should store their second copies.
+func (f machineOverview) hindersShrinking(m Model) bool {
 	working, _ := f.countWorkingServers(m)
-	return f.modelOwnsRows && working > m.Servers
+	return m.Servers == 1 || f.modelOwnsRows && working > m.Servers
 }
 
 // advanceEviction takes the next step to drop the servers of m on degraded or absent machines. It drops them only if
@@ -133,9 +148,9 @@ func (p *planner) advanceEviction(ctx context.Context, store manifest.Store, m *
 
 	if shouldDropDisconnectedServers(*m, f, c, h) {
 		return true, p.removeMembers(ctx, store, func(latest manifest.Manifest, registered manifest.Servers) []string {
-			// Check again with the latest manifest that every row is on a registered server, because another server may
+			// Check again with the latest manifest that all data are on registered servers, because another server may
 			// have failed since the cached manifest was read.
-			if latest.Covered(registered.Has) {
+			if h := (Holdings{latest, registered, h.Reports}); h.mayDropOffline() {
 				return latest.Away(registered)
 			}
 			return nil
@@ -148,7 +163,7 @@ func (p *planner) advanceEviction(ctx context.Context, store manifest.Store, m *
 	}
 	if len(h.offlineMembersOn(machine)) > 0 {
 		return true, p.removeMembers(ctx, store, func(latest manifest.Manifest, registered manifest.Servers) []string {
-			if h := (Holdings{latest, registered, h.Reports}); h.Dispensable(machine) {
+			if h := (Holdings{latest, registered, h.Reports}); h.mayEvict(*m, machine) {
 				return h.offlineMembersOn(machine)
 			}
 			return nil

@@ -103,10 +103,11 @@ func (f machineOverview) canSpareSurplusServers(m Model, c serverCounts) bool {
 
 // canRemoveServer reports whether a server of m could hand over its data and leave now. expected is the number of
 // servers on absent machines that may still return. If the model's rows are partitioned, the handover needs all members
-// to be online. For other models, those expected servers and the servers on degraded machines may be offline.
+// to be online. So does a model that keeps only one server, which would otherwise refuse updates for lack of the offline
+// holders. For other models, those expected servers and the servers on degraded machines may be offline.
 func (f machineOverview) canRemoveServer(m Model, c serverCounts, expected int) bool {
 	tolerated := expected + max(totalServers(f.faultyServers), f.faultyOfflineMembers)
-	if f.modelOwnsRows {
+	if f.modelOwnsRows || m.Servers == 1 {
 		tolerated = 0
 	}
 	return f.canSpareSurplusServers(m, c) && len(c.awayFor) <= tolerated

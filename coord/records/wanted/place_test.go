@@ -234,25 +234,27 @@ func TestEachMachineHasItsOwnCapacity(t *testing.T) {
 }
 
 func TestShrinkingBesideAFault(t *testing.T) {
-	three := counts{"a": 1, "b": 1, "c": 1}
+	three, four := counts{"a": 1, "b": 1, "c": 1}, counts{"a": 1, "b": 1, "c": 2}
 	oneAway, twoAway := map[string]time.Duration{"x": 0}, map[string]time.Duration{"x": 0, "y": 0}
 	for name, test := range map[string]struct {
+		placed  counts
 		servers int
 		fault   string // of the machine a
 		ring    bool
 		census  serverCounts
 		want    counts
 	}{
-		"the faulty one is the surplus": {2, "withdrawn", false, serverCounts{2, 2, oneAway}, three},
-		"a healthy one leaves":          {1, "withdrawn", false, serverCounts{2, 2, oneAway}, counts{"a": 1, "b": 1}},
-		"also beside an absent machine": {1, "absent", false, serverCounts{2, 2, oneAway}, counts{"a": 1, "b": 1}},
-		"not with rows":                 {1, "withdrawn", true, serverCounts{2, 2, oneAway}, three},
-		"unless it is no member":        {1, "withdrawn", true, serverCounts{2, 2, nil}, counts{"a": 1, "b": 1}},
-		"not while another one is away": {1, "withdrawn", false, serverCounts{2, 2, twoAway}, three},
-		"not while another one joins":   {1, "withdrawn", false, serverCounts{2, 1, oneAway}, three},
-		"a degraded machine goes first": {2, "degraded", false, serverCounts{3, 3, nil}, counts{"b": 1, "c": 1}},
+		"the faulty one is the surplus": {three, 2, "withdrawn", false, serverCounts{2, 2, oneAway}, three},
+		"a healthy one leaves":          {four, 2, "withdrawn", false, serverCounts{3, 3, oneAway}, three},
+		"also beside an absent machine": {four, 2, "absent", false, serverCounts{3, 3, oneAway}, three},
+		"not if one would remain alone": {three, 1, "withdrawn", false, serverCounts{2, 2, oneAway}, three},
+		"not with rows":                 {four, 2, "withdrawn", true, serverCounts{3, 3, oneAway}, four},
+		"unless it is no member":        {three, 1, "withdrawn", true, serverCounts{2, 2, nil}, counts{"a": 1, "b": 1}},
+		"not while another one is away": {four, 2, "withdrawn", false, serverCounts{3, 3, twoAway}, four},
+		"not while another one joins":   {four, 2, "withdrawn", false, serverCounts{3, 2, oneAway}, four},
+		"a degraded machine goes first": {three, 2, "degraded", false, serverCounts{3, 3, nil}, counts{"b": 1, "c": 1}},
 	} {
-		f := machineOverview{serverCount: maps.Clone(three), degraded: map[string]bool{"a": true}, modelOwnsRows: test.ring, replaceAfter: defaultReplaceAfter}
+		f := machineOverview{serverCount: maps.Clone(test.placed), degraded: map[string]bool{"a": true}, modelOwnsRows: test.ring, replaceAfter: defaultReplaceAfter}
 		switch test.fault {
 		case "withdrawn":
 			f.faultyServers = counts{"a": 1}
@@ -261,7 +263,7 @@ func TestShrinkingBesideAFault(t *testing.T) {
 			f.absentFor = map[string]time.Duration{"a": time.Minute}
 		}
 
-		if got := planServersPerMachine(Model{Servers: test.servers, Machines: three}, f, test.census); !maps.Equal(got, test.want) {
+		if got := planServersPerMachine(Model{Servers: test.servers, Machines: test.placed}, f, test.census); !maps.Equal(got, test.want) {
 			t.Errorf("%s: got %v, want %v", name, got, test.want)
 		}
 	}
@@ -271,12 +273,12 @@ func TestShrinkingBesideAFault(t *testing.T) {
 func TestShrinkingBesideAServerThatIsNoLongerPlaced(t *testing.T) {
 	degraded := Machine{Name: "a", Agent: "10.0.0.1:9198", Degraded: true}
 	healthy := Machine{Name: "b", Agent: "10.0.0.2:9198"}
-	for address, want := range map[string]counts{"10.0.0.1:9199": {"b": 1}, "10.0.0.2:9199": {"b": 1, "c": 1}} {
+	for address, want := range map[string]counts{"10.0.0.1:9199": {"b": 1, "c": 1}, "10.0.0.2:9199": {"b": 1, "c": 2}} {
 		h := Holdings{Manifest: manifest.Manifest{Roster: map[string]manifest.Member{"x": {Address: address, Disk: true}}}}
-		f := machineOverview{serverCount: counts{"a": 0, "b": 1, "c": 1}, faultyOfflineMembers: h.countFaultyOfflineMembers([]Machine{degraded, healthy})}
+		f := machineOverview{serverCount: counts{"a": 0, "b": 1, "c": 2}, faultyOfflineMembers: h.countFaultyOfflineMembers([]Machine{degraded, healthy})}
 
-		m := Model{Servers: 1, Machines: counts{"b": 1, "c": 1}}
-		if got := planServersPerMachine(m, f, serverCounts{2, 2, map[string]time.Duration{"x": 0}}); !maps.Equal(got, want) {
+		m := Model{Servers: 2, Machines: counts{"b": 1, "c": 2}}
+		if got := planServersPerMachine(m, f, serverCounts{3, 3, map[string]time.Duration{"x": 0}}); !maps.Equal(got, want) {
 			t.Errorf("while the member at %s is away: got %v, want %v", address, got, want)
 		}
 	}

@@ -368,14 +368,12 @@ func TestRemovalKeepsWhatOnlyADegradedMachineHas(t *testing.T) {
 
 	t.Run("an update", func(t *testing.T) {
 		withdrawn(t, func(s *schedule, l *ledgertest.Ledger, direct ledgertest.Call, _ func()) {
-			s.check(l.Update(direct))
-			time.Sleep(2 * time.Second)
-			refuses(s, "nothing was changed")
-			if r, _ := s.pair(); len(r.Leaving) > 0 {
-				s.t.Errorf("the machines %v are leaving", r.Leaving)
+			if err := l.Update(direct); err == nil {
+				s.t.Error("a server that reaches no other machine has acknowledged an update")
 			}
+			time.Sleep(10 * time.Second)
 
-			s.check(s.command(s.ctx, "machine", "remove", "--yes", "--gone", "m2"))
+			s.check(s.command(s.ctx, "machine", "remove", "--yes", "--wait", "30s", "m2"))
 			s.has(l, saved)
 		})
 	})

@@ -187,6 +187,10 @@ func (w Waiter) Model(ctx context.Context, name, id string, check func(Observati
 			}
 			return state, nil
 		}
+		// A surplus server that has exited without leaving is started again, and the last one refuses updates until then.
+		if o.Model.Servers == 1 && len(o.away()) > 0 && o.needsSecondMachine() {
+			return o.State(), nil
+		}
 		if err := w.answers(ctx, o); err != nil {
 			return o.explain(err.Error()), nil
 		}

@@ -192,7 +192,7 @@ func (o Observation) riskOfTwoMachines(machines []string) (risk activity.Risk, f
 	case len(o.machines) < 3:
 		third = "join a third machine"
 	case o.Model.Servers < 3:
-		third = fmt.Sprintf("jubatus model scale %s 3", shell.Quote(wanted.Base(o.Name)))
+		third = fmt.Sprintf("jubatus model scale %s auto", shell.Quote(wanted.Base(o.Name)))
 	default:
 		third = "wait until a server is active on a third machine"
 	}

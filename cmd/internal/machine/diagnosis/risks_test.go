@@ -50,7 +50,7 @@ func TestRisksOfModels(t *testing.T) {
 		cost, what, remedy string
 	}{
 		"three machines":         {Observation: placedOn("classifier", "abc")},
-		"two machines":           {placedOn("classifier", "ab"), "updates", "machines a, b would stop the updates", "scale 'my shop' 3"},
+		"two machines":           {placedOn("classifier", "ab"), "updates", "machines a, b would stop the updates", "scale 'my shop' auto"},
 		"two with --copies 1":    {Observation: optedOut},
 		"the third is away":      {Observation: thirdAway},
 		"two are away":           {twoAway, "model", "refuses updates", ""},
