@@ -72,6 +72,12 @@ func TestSchedules(t *testing.T) {
 	}
 }
 
+// In this schedule, a second machine joins while the only running server of the first one is still starting.
+func TestAStartingServerNoticesASecondMachine(t *testing.T) {
+	t.Parallel()
+	nettest.Simulate(t, func(t *testing.T) { run(t, 983) })
+}
+
 func run(t *testing.T, seed uint64) {
 	s := &schedule{world: newWorld(t, seed, engineFor(seed))}
 	defer s.close()

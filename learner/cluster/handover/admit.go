@@ -42,6 +42,10 @@ func (h *Handover) Execute(ctx context.Context, c *Call, do func() error) error 
 		}
 	}
 
+	if routed && !reads {
+		h.noticeSecondMachine(ctx)
+	}
+
 	p, reserved := h.Member.Placement(), false
 	if !reads {
 		p, reserved = h.fence.enter(h.Member.Placement)
@@ -87,6 +91,17 @@ func (h *Handover) Execute(ctx context.Context, c *Call, do func() error) error 
 		return refusal("it may lack data of the key: " + err.Error())
 	}
 	return err
+}
+
+// noticeSecondMachine reads the manifest if the server does not follow it yet, and believes that one copy is enough. A proxy with
+// an equally old manifest would otherwise acknowledge an update without the owners that have joined since.
+func (h *Handover) noticeSecondMachine(ctx context.Context) {
+	if h.Life.State().Phase != lifecycle.Comparing || !h.Member.Placement().Replicated(h.Member.Identity.Addr()) {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, requestLimit)
+	defer cancel()
+	_, _ = h.Member.Read(ctx) // without the coordination service, no owner can have joined
 }
 
 // admitPeer returns an error if the caller's stamp is from another epoch, or from an earlier layout of the ring.
