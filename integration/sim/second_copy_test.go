@@ -143,17 +143,24 @@ func TestAForwardedPointCountsOnce(t *testing.T) {
 				s.startWithoutMix("abc")
 
 				const series = 12
+				receiver, owner := s.machines[0], s.machines[1]
 				add := func(n int) error {
 					datum := []any{[]any{[]any{"host", fmt.Sprint("web", n)}}, []any{[]any{"cpu", 1.0}}, []any{}}
-					_, err := s.call(s.machines[0].addr(), "add", datum)
+					_, err := s.call(receiver.addr(), "add", datum)
 					return err
 				}
 				for n := range series {
 					check(t, add(n))
 				}
 
+				for i, m := range s.machines {
+					if s.status(m)["update_count"] == fmt.Sprint(series) {
+						owner, receiver = m, s.machines[(i+1)%len(s.machines)]
+					}
+				}
+
 				// The owner gets the points, and learns them, but its disk delays the answers.
-				s.hangDisks("b")
+				s.hangDisks(owner.host)
 				errs := make([]error, series)
 				for n := range series {
 					s.calls.Go(func() { errs[n] = add(n) })
@@ -166,9 +173,12 @@ func TestAForwardedPointCountsOnce(t *testing.T) {
 				for _, err := range errs {
 					if err == nil {
 						least++
-					} else if pause < 3*time.Second || kinds.Of(err).Effect != kinds.UnknownEffect {
+					} else if kinds.Of(err).Effect != kinds.UnknownEffect {
 						t.Errorf("add returns %v", err)
 					}
+				}
+				if outlasts := pause > 8*time.Second; outlasts != (least < 2*series) {
+					t.Errorf("%d calls have succeeded", least)
 				}
 				time.Sleep(3 * coordtest.FakeTimeout)
 				s.must(s.machines[0].addr(), "do_mix")
