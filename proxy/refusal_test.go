@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/integration/testkit/nettest"
+	"github.com/jubatus/jubatus-go/rpc/outcome"
 	"github.com/jubatus/jubatus-go/rpc/service"
 )
 
@@ -82,6 +83,24 @@ func TestRefusedQueries(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The client of a machine that is cut off gets the reason of a refusal, instead of the failure of a further attempt.
+func TestARefusedUpdateSkipsUnreachableServers(t *testing.T) {
+	nettest.Simulate(t, func(t *testing.T) {
+		_, c, servers, _ := setup(t, "classifier", 3)
+		servers[0].does(func(string, []byte) ([]byte, error) { return nil, outcome.ReadOnly.With("no holder") })
+		servers[1].kill()
+		servers[2].kill()
+
+		var err error
+		for range 3 { // the first calls find out that the others are unreachable
+			_, err = c.CallArgs(t.Context(), "train", "c", []any{})
+		}
+		if !outcome.Has(err, outcome.ReadOnly) {
+			t.Errorf("an update returns %v", err)
+		}
+	})
 }
 
 // A server that cannot record updates gets none for a while, but still gets queries.
