@@ -12,6 +12,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/coord/ensemble"
 	"github.com/jubatus/jubatus-go/coord/records/manifest"
 	"github.com/jubatus/jubatus-go/coord/records/wanted"
 	"github.com/jubatus/jubatus-go/internal/activity"
@@ -104,6 +105,56 @@ func forgetServers(ctx context.Context, s manifest.Store, names []string) (repor
 	}
 	return forgotten(lost) + loss + " are lost, unless it returns with its state directory.\n" +
 		"If the remaining servers lack updates that were shared, they continue to wait: see jubatus cluster check.\n", nil
+}
+
+// forgetDestroyed removes the servers on the computers of destroyed members from all rosters. The remaining servers would
+// otherwise refuse updates, because they wait for these to store the second copies.
+func (r *run) forgetDestroyed(destroyed []ensemble.Slot) error {
+	survey := r.look()
+	if survey.Ensemble == nil {
+		_, err := fmt.Fprintln(r.out, "Then run jubatus cluster check, which says how to forget the servers of the destroyed computers.")
+		return err
+	}
+	remaining, err := ensemble.ParseSlots(strings.Join(survey.Ensemble.Wanted, ","))
+	if err != nil {
+		return err
+	}
+
+	return r.withCoordinator(func(c coord.Coordinator) error {
+		clusters, err := wanted.Configured(r.ctx, c)
+		if err != nil {
+			return err
+		}
+		for _, cluster := range clusters {
+			lost := roster{}
+			store := manifest.Store{Coordinator: c, Type: cluster.Type, Name: cluster.Name}
+			_, err := store.Update(r.ctx, func(m manifest.Manifest, registered manifest.Servers) (manifest.Manifest, error) {
+				for _, id := range destroyedMembers(m, registered, destroyed, remaining) {
+					lost[id], m = m.Roster[id], m.Forget(id)
+				}
+				return m, nil
+			})
+			if err == nil {
+				_, err = fmt.Fprint(r.out, activity.VisibleLines(forgotten(lost), 1000))
+			}
+			if err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// destroyedMembers returns the members on computers that have only destroyed slots. A recovery ends all sessions, so the lack of
+// one proves nothing. A ring with one copy needs no holders, and keeps its members, whose keys would otherwise seem empty.
+func destroyedMembers(m manifest.Manifest, registered manifest.Servers, destroyed, remaining []ensemble.Slot) []string {
+	if m.Ring.Copies == 1 {
+		return nil
+	}
+	return slices.DeleteFunc(m.Away(registered), func(id string) bool {
+		onItsHost := func(s ensemble.Slot) bool { return s.Host == m.Identity(id).Host }
+		return !slices.ContainsFunc(destroyed, onItsHost) || slices.ContainsFunc(remaining, onItsHost)
+	})
 }
 
 // resolve returns the members that a user has named by id or by address.

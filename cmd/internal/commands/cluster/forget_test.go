@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/coord/ensemble"
 	"github.com/jubatus/jubatus-go/coord/records/changes"
 	"github.com/jubatus/jubatus-go/coord/records/manifest"
 	"github.com/jubatus/jubatus-go/integration/testkit/coordtest"
@@ -127,5 +128,21 @@ func TestAcceptLoss(t *testing.T) {
 	}
 	if r, err := s.Read(t.Context()); err != nil || rosterOf(r.Manifest) != "a" || len(r.LowWaterMark) > 0 || r.Revision != 1 {
 		t.Errorf("%+v, %v", r, err)
+	}
+}
+
+func TestDestroyedMembers(t *testing.T) {
+	m := manifest.Manifest{Roster: map[string]manifest.Member{
+		"survivor": {Address: "a:9199", Disk: true}, "lost": {Address: "b:9199", Disk: true},
+		"running": {Address: "b:9200", Disk: true}, "without a member": {Address: "c:9199", Disk: true},
+	}}
+	destroyed, remaining := []ensemble.Slot{{Host: "a", Port: 2479}, {Host: "b", Port: 2379}}, []ensemble.Slot{{Host: "a", Port: 2379}}
+	if got := destroyedMembers(m, manifest.Servers{{ID: "running"}}, destroyed, remaining); len(got) != 1 || got[0] != "lost" {
+		t.Errorf("got %v", got)
+	}
+
+	m.Ring.Copies = 1
+	if got := destroyedMembers(m, nil, destroyed, remaining); len(got) > 0 {
+		t.Errorf("with one copy of each key: %v", got)
 	}
 }

@@ -141,7 +141,10 @@ func (o *recoverOptions) parse([]string) (err error) {
 }
 
 func (r *run) recover(o *recoverOptions) error {
-	return r.rebuild(func() (string, error) { return ensemble.Recover(r.ctx, o.config(r.cluster), o.destroyed) })
+	if err := r.rebuild(func() (string, error) { return ensemble.Recover(r.ctx, o.config(r.cluster), o.destroyed) }); err != nil {
+		return err
+	}
+	return r.after(nil, o.destroyed).forgetDestroyed(o.destroyed)
 }
 
 func (r *run) close(*location) error {
