@@ -73,6 +73,7 @@ func TestOptionalInterfaces(t *testing.T) {
 		{"anomaly/tails", "Stateful [Requeuer] [Requeuer] [Requeuer] [] [Requeuer] [Requeuer] [Requeuer] [Requeuer]"},
 		{"bandit/adaptive", "Evaluated Stateful [Requeuer] [Requeuer] [Requeuer] [Requeuer]"},
 		{"bandit/", "Evaluated Stateful [Requeuer]"},
+		{"burst/baseline", "Stateful [Requeuer]"},
 		{"burst/", "[Requeuer]"},
 		{"classifier/adaptive", "Evaluated Stateful [Requeuer Stateful] [Requeuer] [Requeuer] [Requeuer]"},
 		{"classifier/(cosine|euclidean)", "Evaluated Stateful [Requeuer] [Requeuer] [Requeuer]"},
