@@ -29,7 +29,6 @@ const (
 type outage struct {
 	heartbeat time.Time // the latest one by the process's clock, or zero if the store gets none
 	unready   bool      // as of the latest heartbeat
-	refused   bool      // whether labels were undeliverable at the time checked
 	follows   bool      // whether the store is a mirror, whose entries age only as their owner reports
 	ownerTime int64     // Changes.Time of the latest message to a mirror
 
@@ -41,10 +40,6 @@ type outage struct {
 	movedAt int64         // when the times have last moved; later entries have their real times
 	moved   time.Duration // the most by which any entry's time has moved
 }
-
-// SetDeliverable tells the store whether labels can be delivered from now on. While they cannot, no entry ages. It waits
-// for no lock and no disk.
-func (s *Store) SetDeliverable(deliverable bool) { s.undeliverable.Store(!deliverable) }
 
 // Heartbeat tells the store that the process runs, and whether the server is ready for labels. After the first call, entries
 // only age while further calls follow each HeartbeatPeriod.
@@ -82,10 +77,6 @@ func (s *Store) trackOutage(now time.Time) {
 	elapsed := max(now.Sub(o.checked), 0)
 	o.checked = now
 
-	// It is unknown when SetDeliverable was called, so an interval counts if it began or ended without delivery.
-	wasRefused := o.refused
-	o.refused = s.undeliverable.Load()
-
 	if s.empty() {
 		o.pending = 0
 		if !o.heartbeat.IsZero() {
@@ -95,7 +86,7 @@ func (s *Store) trackOutage(now time.Time) {
 	}
 
 	paused := s.inOutage(now)
-	if paused || wasRefused {
+	if paused {
 		o.pending += elapsed
 	}
 	if !paused {
@@ -111,7 +102,7 @@ func (s *Store) inOutage(now time.Time) bool {
 	frozen := !o.heartbeat.IsZero() && time.Since(o.heartbeat) > maxSilence
 	refusedAt := s.late.labels.disk.refused
 	noRoom := refusedAt != 0 && now.UnixNano()-refusedAt < int64(refusalSpan)
-	return frozen || noRoom || o.unready || o.follows || o.refused
+	return frozen || noRoom || o.unready || o.follows
 }
 
 // endOutage moves the times of the entries, unless the outages so far were very short.

@@ -33,11 +33,6 @@ func TestOutagesDoNotCount(t *testing.T) {
 	for name, interrupt := range map[string]func(c *clocked){
 		"frozen":    func(c *clocked) { c.wantAfter(outage) },
 		"not ready": func(c *clocked) { c.run(outage, false) },
-		"undeliverable": func(c *clocked) {
-			c.SetDeliverable(false)
-			c.run(outage, true)
-			c.SetDeliverable(true)
-		},
 		"stopped": func(c *clocked) {
 			c.check(c.Close())
 			time.Sleep(outage)

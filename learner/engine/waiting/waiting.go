@@ -76,11 +76,10 @@ type Store struct {
 
 	mirrors Mirrors
 
-	preserving    atomic.Bool
-	undeliverable atomic.Bool   // see SetDeliverable
-	wasCrowded    atomic.Bool   // the latest result of Crowded
-	added         chan struct{} // receives a value after new entries or labels; see AwaitExpiring
-	filled        chan struct{} // receives a value after new entries; see AwaitEntries
+	preserving atomic.Bool
+	wasCrowded atomic.Bool   // the latest result of Crowded
+	added      chan struct{} // receives a value after new entries or labels; see AwaitExpiring
+	filled     chan struct{} // receives a value after new entries; see AwaitEntries
 }
 
 // losses counts the entries that were removed without a label or reward.
