@@ -14,9 +14,13 @@ import (
 // proxy would send those to two servers itself.
 func (s *Server) copyDirectUpdates(m *service.Method, local rpc.Handler) rpc.Handler {
 	c := s.cluster
-	goesToTwoOwners := m.Routing == service.Hashed && m.Lock != service.Analysis && (m.Copies > 1 || m.Doubles)
+	updatesKey := m.Routing == service.Hashed && m.Lock != service.Analysis
+	goesToTwoOwners := m.Copies > 1 || m.Doubles
+	hasRing := c != nil && c.handover != nil
+
+	// Some engines have a holder, and a graph of edition 2 or later calls the second server itself.
 	copiedOtherwise := needsHolder(s.model.engine) || s.model.capabilities.ReadsAllServers
-	if c == nil || c.handover == nil || !goesToTwoOwners || copiedOtherwise {
+	if !hasRing || !updatesKey || !goesToTwoOwners || copiedOtherwise {
 		return local
 	}
 

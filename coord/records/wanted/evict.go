@@ -70,9 +70,14 @@ func (h Holdings) Dispensable(machine Machine) bool {
 // mayEvict reports whether m can give up its unregistered servers on a degraded machine. A model that shrinks to one server
 // cannot wait for their reports, and relies on the second copies of their updates.
 func (h Holdings) mayEvict(m Model, machine Machine) bool {
+	if h.Dispensable(machine) {
+		return true
+	}
+
+	// The copies are only certain to be on running servers if no other machine is away, too.
 	offline := h.offlineMembersOn(machine)
-	onlyThese := len(offline) == len(h.Manifest.Away(h.Registered))
-	return h.Dispensable(machine) || m.Servers == 1 && onlyThese && h.Manifest.CopiedElsewhere(offline)
+	othersRun := len(offline) == len(h.Manifest.Away(h.Registered))
+	return m.Servers == 1 && othersRun && h.Manifest.CopiedElsewhere(offline)
 }
 
 // mayDropOffline reports whether the registered servers have all data of the members without a session.

@@ -111,5 +111,9 @@ func (s *Store) Metrics(set metrics.Set) {
 
 // RefusesUpdates reports whether updates fail at present, because the journal cannot record them, or no holder stores them.
 func (s *Store) RefusesUpdates() bool {
-	return s.Ready() != nil || !s.BestEffort && s.journalError() != nil || s.holderFailure() != nil
+	if s.Ready() != nil {
+		return true
+	}
+	journalRefuses := !s.BestEffort && s.journalError() != nil // a best-effort journal lets updates pass
+	return journalRefuses || s.holderFailure() != nil
 }

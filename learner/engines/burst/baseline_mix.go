@@ -46,7 +46,7 @@ func (b *baseline) diff() counts {
 	return sent
 }
 
-// put applies a result without sums, in which a server of an earlier release has had a part. The documents that this server
+// put applies a result without sums, as when a server of 1.10.0 takes part during an upgrade. The documents that this server
 // has sent become its own, so that the next result has them if its counts are the highest.
 func (b *baseline) put(highest counts) {
 	b.closeBacklog()

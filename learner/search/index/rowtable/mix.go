@@ -99,7 +99,8 @@ func (t *Table) appendNewer(b []byte, marks []uint64, backdated map[int]bool, re
 	newer := func(row int) bool {
 		v := t.versions.at(row)
 		owner := v.owner()
-		return int(owner) >= len(marks) || v.clock() >= marks[owner] || len(backdated) > 0 && backdated[row]
+		afterMark := int(owner) >= len(marks) || v.clock() >= marks[owner] // all rows of an unknown owner are new
+		return afterMark || backdated[row]
 	}
 	n := len(removals)
 	for row := range t.Len() {
