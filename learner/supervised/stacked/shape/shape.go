@@ -97,6 +97,19 @@ func (s *Shape) Unsquash(t float64) float64 {
 // Cuts returns the number of different quantiles, which is 0 for the zero value.
 func (s *Shape) Cuts() int { return s.used }
 
+// Grain returns the smallest distance between the numbers of a column that has few different ones, and 0 for any other column.
+func (s *Shape) Grain() float64 {
+	const few = cuts * 7 / 8
+	if s.used < 2 || s.used > few {
+		return 0
+	}
+	grain := math.MaxFloat64
+	for i := 1; i < s.used; i++ {
+		grain = min(grain, s.cuts[i].at-s.cuts[i-1].at)
+	}
+	return grain
+}
+
 // Place returns about the share of the numbers that are below x, and the number of cuts that are not above it.
 func (s *Shape) Place(x float64) (rank float64, bin int) {
 	key, i := keyOf(x), uint64(0)
