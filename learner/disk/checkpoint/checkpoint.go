@@ -28,7 +28,7 @@ const (
 	models = ".jubatus"
 	states = ".state"
 
-	magic      = "jubamem\x03" // ends with the latest version; see stateVersion
+	magic      = "jubamem\x04" // ends with the latest version; see stateVersion
 	nameSize   = len(magic) - 1
 	headerSize = len(magic) + 4
 	maxState   = 1 << 30

@@ -25,8 +25,9 @@ const (
 	relationsVersion = 2
 	// copiesVersion is for stat from edition 2 on. Release 1.9.0 takes the model of a server with copies for damaged.
 	copiesVersion = 3
-	// delaysVersion is for the classifiers and regressions that watch the delays of labels, which release 1.9.0 takes for damage.
-	delaysVersion = 3
+	// clocksVersion is for the classifiers and regressions that look for clocks among their columns. Their state has members that
+	// programs without this version would take for damage.
+	clocksVersion = 4
 )
 
 // stateVersion returns the lowest format version that can express a model's state, so that earlier releases can open it if
@@ -42,7 +43,7 @@ func stateVersion(system modelfile.System) byte {
 	supervised := system.Type == "classifier" || system.Type == "regression"
 	adaptive := hasMethod && method.Str == "adaptive"
 	if supervised && adaptive && number >= edition.Third {
-		return delaysVersion
+		return clocksVersion
 	}
 	if system.Type == "recommender" && hasMethod && method.Str == "items" {
 		return timelineVersion

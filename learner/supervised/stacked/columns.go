@@ -48,6 +48,7 @@ type column struct {
 	features [numericFeatures]uint32 // caches the features of its numbers; 0 if one has not been looked up
 	past     bool                    // whether the column's numbers come from the history of ids, not from a datum
 	counting bool                    // whether the column's numbers are counts in the history of ids
+	watched  bool                    // whether the server has a detector of delays for the column
 	reported bool                    // whether the dropping of its values has been logged
 
 	common, sent tally // the tally as of the last MIX, and as of the last diff

@@ -3,6 +3,7 @@ package stacked
 import (
 	"math"
 	"math/rand/v2"
+	"reflect"
 	"slices"
 	"testing"
 	"time"
@@ -176,10 +177,15 @@ func TestHiddenDatesHaveNoEffect(t *testing.T) {
 }
 
 func TestCheckpointHasTheDelays(t *testing.T) {
-	l := newLearner(t, Options{Linear: true})
-	newShop().run([]*learner{l}, 3, [2]int{1, 0})
-	if stored := l.copied(true).dates.delays; len(stored) != 1 || stored[0] != l.dates.delays[0] {
-		t.Errorf("the checkpoint has %v, want %v", stored, l.dates.delays)
+	l, s := newLearner(t, Options{Linear: true}), shopWith(timeColumn, countdown)
+	s.run([]*learner{l}, 8, [2]int{0, 0})
+	s.run([]*learner{l}, 4, [2]int{6, 0})
+	restored := l.copied(true)
+	if len(l.dates.clocks) != 2 || !reflect.DeepEqual(restored.dates, l.dates) {
+		t.Errorf("the checkpoint has %v, want %v", restored.dates, l.dates)
+	}
+	if c := &restored.ensemble.catalog; !c.columns[c.numbers["countdown"]].watched {
+		t.Error("the countdown is no longer watched")
 	}
 }
 

@@ -194,7 +194,9 @@ func (f *features) addSpecial(n *rows.Number) {
 	c := t.find(n.Key)
 	f.known = f.known || f.ensemble.knows(n.Key)
 	if n.Time {
-		f.addClock(n, c == nil || !c.datesHidden())
+		if c == nil || !t.hidesWeekdays(c) {
+			f.addClock(n, c == nil || !c.datesHidden())
+		}
 		return
 	}
 
@@ -207,7 +209,8 @@ func (f *features) addSpecial(n *rows.Number) {
 
 	// A code, such as a postal one, is also a category.
 	amongCodes := c != nil && c.coded() && !n.Key.Declared() && n.X == math.Trunc(n.X)
-	if n.Coded || amongCodes {
+	hidden := c != nil && c.datesHidden()
+	if (n.Coded || amongCodes) && !hidden {
 		digits := f.row.Digits(n)
 		f.addCategory(n.Key, rows.Hash(n.Key.Hash, digits), "$", digits, true)
 	}

@@ -5,7 +5,6 @@ import (
 
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/features/rows"
-	"github.com/jubatus/jubatus-go/learner/supervised/stacked/delay"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked/flat"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked/selected"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -44,11 +43,11 @@ func (m *Model) State(s *engine.State) { s.Part(localPart{m}) }
 
 type localPart struct{ *Model }
 
-// The number of members of the local part in checkpoints: of format 4, of formats 5 to 9, and of later ones.
-const firstMembers, membersWithoutDelays, localMembers = 4, 10, 12
+// The number of members of the local part in checkpoints: of format 4, of formats 5 to 9, of format 10, and of later ones.
+const firstMembers, membersWithoutDelays, membersWithoutCourses, localMembers = 4, 10, 12, 14
 
 // Pack appends [surprise, fingerprints, their counts, network, bursts, reservoir, rows of the probation,
-// category of the upload, misfit, numbers, call, delays].
+// category of the upload, misfit, numbers, call, clocks, sampler, courses].
 func (m localPart) Pack(b []byte) []byte {
 	r := &m.repeats
 	b = m.drift.surprise.append(mpack.AppendArrayHeader(b, localMembers))
@@ -61,7 +60,7 @@ func (m localPart) Pack(b []byte) []byte {
 	b = m.drift.probed.append(m.rehearsal.reservoir.append(m.arrivals.bursts.Append(b)))
 	b = mpack.AppendUint(b, m.arrivals.upload.category)
 	b = flat.AppendFields(mpack.AppendBool(b, m.rehearsal.misfit), m.local.numbers())
-	return m.dates.delays.append(m.dates.call.Append(b))
+	return m.dates.append(b)
 }
 
 // Unpack changes the network at once, because it has exclusive access.
@@ -70,7 +69,7 @@ func (m localPart) Unpack(r *mpack.Reader, _ engine.Source) (commit func(), err 
 	l := newLocal(&m.options)
 	d := mpack.Decode(r)
 	members := d.Array()
-	flat.Require(d, members == firstMembers || members == membersWithoutDelays || members == localMembers)
+	flat.Require(d, slices.Contains([]int{firstMembers, membersWithoutDelays, membersWithoutCourses, localMembers}, members))
 	if members > firstMembers {
 		l.drift.surprise = readSurprise(d)
 	} else {
@@ -94,8 +93,14 @@ func (m localPart) Unpack(r *mpack.Reader, _ engine.Source) (commit func(), err 
 		l.rehearsal.misfit = d.Bool()
 		flat.ReadFields(d, l.numbers(), 1e200)
 	}
-	if members == localMembers {
-		l.dates.call, l.dates.delays = delay.ReadCall(d), readDelays(d)
+	if members >= membersWithoutCourses {
+		l.dates.readClocks(d, &e.catalog)
 	}
-	return func() { m.local = l }, d.Err()
+	if members == localMembers {
+		l.dates.readCourses(d)
+	}
+	return func() {
+		m.local = l
+		m.dates.markWatched(&e.catalog)
+	}, d.Err()
 }

@@ -5,7 +5,6 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/cell"
 	"github.com/jubatus/jubatus-go/learner/features/rows"
-	"github.com/jubatus/jubatus-go/learner/supervised/stacked/delay"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked/shape"
 )
 
@@ -18,7 +17,7 @@ func (m *Model) observe(x *example, s *Scratch) (reshaped bool) {
 	t, all := &e.catalog, &e.totals.all
 	all[rowsAt]++
 	all[clockAt]++
-	m.dates.call.Count(x.Batch)
+	drawn := m.dates.count(x)
 	t.counted++
 	t.limit = x.Limit
 	t.strays = 0
@@ -50,11 +49,9 @@ func (m *Model) observe(x *example, s *Scratch) (reshaped bool) {
 		}
 
 		tracker, bin := t.shape(c, n.Key.Name), -1
-		isTime := n.Time || c.hasUnixTimes()
-		if isTime && tracker.Cuts() > 0 && !tracker.Wild(n.X) {
-			switched := m.dates.watch(t, n.Key.Column, delay.Row{Time: n.X, Class: x.class, Call: m.dates.call})
-			reshaped = reshaped || switched
-			m.rehearsal.misfit = m.rehearsal.misfit || switched
+		mayBeClock := n.Time || c.watched || c.hasUnixTimes()
+		if drawn || mayBeClock {
+			m.dates.observe(e, n, x.class, drawn, m.budget.growth.peers)
 		}
 		if len(placed) > 0 && placed[0].Number == n {
 			reshaped = reshaped || placed[0].beyond != 0 // the column's range now includes the number
@@ -75,6 +72,13 @@ func (m *Model) observe(x *example, s *Scratch) (reshaped bool) {
 
 	for i := range x.Cells {
 		change = max(change, m.observeCell(&x.Cells[i], x))
+	}
+
+	if m.dates.finishRow(e) {
+		change = shape.Moved
+	}
+	if change != shape.Unchanged && t.hidden != nil { // the list depends on the shapes
+		t.listHidden()
 	}
 
 	all[strayAt] += float64(t.strays)

@@ -24,6 +24,18 @@ func isPast(name string) bool { return strings.Contains(name, pastInfix) }
 // isCount reports whether a key is that of a count in a past.
 func isCount(key string) bool { return strings.Contains(key, pastInfix+"count") }
 
+// amountInRatio returns the key of the amount that a number in a past compares with the usual one, if it is such a ratio.
+func amountInRatio(key string) (amount string, ok bool) {
+	_, amount, ok = strings.Cut(key, pastInfix+"ratio:")
+	return amount, ok
+}
+
+// isOutcomeOfHours reports whether a key is that of a label's rate, or of the mean target, in the shortest span of a past.
+func isOutcomeOfHours(key string) bool {
+	hours := spanNames[history.Hours]
+	return strings.Contains(key, pastInfix+"rate"+hours) || strings.Contains(key, pastInfix+"mean"+hours)
+}
+
 // spanNames are the names of the half-lives in keys.
 var spanNames = [history.Spans]string{"_3h", "_2d", "_30d", "_480d"}
 

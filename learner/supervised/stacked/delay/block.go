@@ -38,6 +38,9 @@ func (b *block) add(group int, time, lag float64) {
 	s.squares += off * (lag - s.lag)
 }
 
+// deviation returns the standard deviation of the lags.
+func (s *sample) deviation() float64 { return math.Sqrt(s.squares / s.rows) }
+
 // extremes returns the groups with the least and the most lag. Both are nil unless two groups can be compared.
 func (b *block) extremes() (quick, slow *sample) {
 	for i := range b.groups {
@@ -72,7 +75,7 @@ func (b *block) scarcest() float64 {
 }
 
 // judgeBlock ends the block if it is conclusive. It is called after each example of a group, but checks only now and then.
-func (d *Detector) judgeBlock(group int) Verdict {
+func (d *Detector) judgeBlock(group int, inferred bool) Verdict {
 	const (
 		significant   = 4.5 // the smallest significant difference, in standard errors
 		insignificant = 2
@@ -90,11 +93,14 @@ func (d *Detector) judgeBlock(group int) Verdict {
 	d.slowest = slow.lag + 1
 
 	// The larger deviation is used for both groups, because a few examples understate the deviation.
-	deviation := math.Sqrt(max(quick.squares/quick.rows, slow.squares/slow.rows))
+	deviation := max(quick.deviation(), slow.deviation())
 	standardError := deviation * math.Sqrt(1/quick.rows+1/slow.rows)
-	gap, harmless := slow.lag-quick.lag, min(d.span()/1000, hour)
+	gap, harmless := slow.lag-quick.lag, min(d.Span()/1000, hour)
 	if gap > harmless && gap > significant*standardError {
 		verdict := d.suspect.judge(quick, slow, deviation)
+		if inferred && !(d.suspect.keepsPace(quick, slow) && areApart(quick, slow)) {
+			verdict = Open
+		}
 		d.endBlock()
 		return verdict
 	}
@@ -106,6 +112,11 @@ func (d *Detector) judgeBlock(group int) Verdict {
 	precise := gap+insignificant*standardError <= max(harmless, d.suspect.gap/2)
 	conclusive := rows >= plenty || rows >= enough && precise
 	small := gap <= max(harmless, insignificant*standardError)
+	// The first examples of a block may be from before the gap has shrunk. Further ones would never outweigh them, because
+	// they also reduce the standard error.
+	if shrunk := rows >= enough && precise; shrunk && !small {
+		d.endBlock()
+	}
 	if !conclusive || !small {
 		return Open
 	}
@@ -113,6 +124,9 @@ func (d *Detector) judgeBlock(group int) Verdict {
 	d.endBlock()
 	return Equal
 }
+
+// Reconsider makes the next verdict of equal delays depend only on later examples.
+func (d *Detector) Reconsider() { d.endBlock() }
 
 func (d *Detector) endBlock() {
 	d.block.rows = 0

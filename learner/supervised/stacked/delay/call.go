@@ -1,8 +1,6 @@
 package delay
 
 import (
-	"math"
-
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked/flat"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -30,6 +28,6 @@ func (c *Call) Append(b []byte) []byte { return flat.AppendFields(b, c.numbers()
 
 // ReadCall reads what Call.Append wrote.
 func ReadCall(from *mpack.Decoder) (c Call) {
-	flat.ReadFields(from, c.numbers(), math.MaxFloat64)
+	flat.ReadFields(from, c.numbers(), largest)
 	return c
 }

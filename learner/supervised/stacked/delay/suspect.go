@@ -11,6 +11,10 @@ type suspect struct {
 	advances    float64 // the number of consecutive latest blocks in which time has advanced
 	quickBefore float64 // quickTime before the blocks that advances counts
 	strikes     float64 // the number of advances since the slow group has last passed the quick one's dates
+
+	// firstQuick and firstSlow are the mean times of the groups at the second strike. The first one's block may have waited
+	// long for the slow group.
+	firstQuick, firstSlow float64
 }
 
 // judge evaluates a block. deviation is the standard deviation of the lags within a group.
@@ -21,6 +25,9 @@ func (s *suspect) judge(quick, slow *sample, deviation float64) Verdict {
 	if quick.advances() || slow.advances() {
 		if s.advances == 0 {
 			s.quickBefore = s.quickTime
+		}
+		if s.strikes <= 1 {
+			s.firstQuick, s.firstSlow = quick.time, slow.time
 		}
 		s.advances++
 		s.strikes++
