@@ -104,6 +104,26 @@ func TestHistoryKeepsTheOrder(t *testing.T) {
 	}
 }
 
+// Each night's call ends with the early frauds. In that order, they would find only each other in the card's recent history.
+func TestHistoryIsShuffledWithEarlyLabels(t *testing.T) {
+	payments := func(from, to, step int) (examples [][]byte) {
+		for serial := from; serial < to; serial += step {
+			examples = append(examples, array(raw(fmt.Sprint(serial%10 == 0)), keyed("card", "c", "serial", float64(serial)).Append(nil)))
+		}
+		return examples
+	}
+	const config = `{"edition":3,"method":"adaptive","parameter":{"linear":true},"columns":{"card":{"kind":"category","history":true}}}`
+	m := start(t, "classifier", config)
+	m.must(t, "train", array(payments(0, 600, 1)...))
+	m.must(t, "train", array(payments(600, 900, 10)...))
+
+	night := append(payments(601, 610, 1), payments(900, 950, 10)...)
+	_, journal, err := m.trainRecorded(night)
+	if err != nil || len(journal) != 1 || bytes.Contains(journal[0].Args, bytes.Join(night, nil)) {
+		t.Errorf("the examples are learned in their order (%v)", err)
+	}
+}
+
 func TestOneByOneKeepsTheOrder(t *testing.T) {
 	examples := threeGroups("classifier", 100)
 	whole, single := start(t, "classifier", third), start(t, "classifier", third)

@@ -81,6 +81,7 @@ func newStacked(cfg *config.Value, evaluate bool, store *waiting.Store, env engi
 	e.trainer.Preview = e.preview
 	e.trainer.Note = e.thresholds.AddEncoded
 	e.trainer.Check = e.model.Check
+	e.trainer.HidesDates = e.model.HidesDates
 	e.trainer.OneByOne = env.Predicted != nil
 	return e, nil
 }

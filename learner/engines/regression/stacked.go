@@ -49,6 +49,7 @@ func newStacked(cfg *config.Value, evaluate bool, store *waiting.Store, env engi
 	e.trainer.Preview = e.preview
 	e.trainer.Note = e.errors.AddEncoded
 	e.trainer.Check = e.model.Check
+	e.trainer.HidesDates = e.model.HidesDates
 	e.trainer.OneByOne = env.Predicted != nil
 	return e, nil
 }

@@ -78,7 +78,7 @@ func (c *training[H, S]) readBlock(n int) error {
 		x.weighty = row.Weight > 0
 		if c.together && x.weighty {
 			c.seed += row.Print
-			c.ordered = c.ordered || row.HasIDs
+			c.hasIDs = c.hasIDs || row.HasIDs
 			x.doubtful = len(row.Elements) > 0 && c.mayRefuse(row)
 		}
 		c.examples = append(c.examples, x)

@@ -8,6 +8,17 @@ import (
 	"github.com/jubatus/jubatus-go/learner/features/rows"
 )
 
+// keepsOrder reports whether the examples must be learned as they were sent, so that each gets the history from before it. If
+// some labels arrive sooner, that order would end with all of them, and they would find only each other in the recent history.
+func (c *training[H, S]) keepsOrder() bool {
+	if !c.hasIDs {
+		return false
+	}
+	c.call.RLock()
+	defer c.call.Unlock()
+	return !c.model.HidesDates()
+}
+
 // shuffle puts the examples of the block in an order that depends only on their values. No example moves
 // past one that the model may refuse, so a refused call has learned exactly the examples before that one.
 func (c *training[H, S]) shuffle() {

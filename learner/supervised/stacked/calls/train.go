@@ -25,6 +25,8 @@ type Trainer[H, S any] struct {
 	// HasRoom reports whether the model can learn some heads without refusing or evicting any (shared
 	// lock). It is nil if the model always can.
 	HasRoom func(heads iter.Seq[H]) bool
+	// HidesDates reports whether the model has noticed that some labels arrive sooner than others (shared lock).
+	HidesDates func() bool
 	// OneByOne makes all calls behave like those that ask for it; see optional.OneByOne.
 	OneByOne bool
 }
@@ -32,7 +34,7 @@ type Trainer[H, S any] struct {
 // Train returns the handler that learns a list of [head, datum] in a pseudorandom order, and returns its
 // length. If the list is malformed anywhere, or has a number that is not finite, nothing is learned.
 // Otherwise it learns exactly the examples that precede the first one that fails. Examples with the
-// weight 0 are left out. Those with the history of an id keep their order.
+// weight 0 are left out. Those with the history of an id keep their order, unless labels have different delays.
 //
 // The journal gets the examples in the order in which they are learned, so a replay does not shuffle them.
 func (h *Handlers[H, S]) Train(t Trainer[H, S]) engine.Handler {
@@ -74,7 +76,7 @@ type training[H, S any] struct {
 
 	encoded []byte         // the list, from the current block on
 	seed    uint64         // a hash of the rows so far
-	ordered bool           // whether a row so far has an id with a history, for which the order matters
+	hasIDs  bool           // whether a row so far has an id with a history
 	vectors map[uint64]int // the length of the vectors so far, by the hash of their key
 
 	held *evaluation.Batch // the answers to the block; nil if they are not given in advance
@@ -88,7 +90,7 @@ func (c *training[H, S]) learnBlock() error {
 			return err
 		}
 	}
-	if c.together && !c.ordered {
+	if c.together && !c.keepsOrder() {
 		c.shuffle()
 	}
 	for rest := c.examples; len(rest) > 0; {
