@@ -226,3 +226,84 @@ func TestColumnReturnsIfItIsNoClock(t *testing.T) {
 	s.run(servers, 12, [2]int{0, 0})
 	expectHidden(t, servers)
 }
+
+// A model file has a hidden column, and its rows turn out to have no clock.
+func TestLoadedColumnReturnsIfItIsNoClock(t *testing.T) {
+	servers, s := cluster(t, Options{Linear: true}, 1), shopWith(serial)
+	s.run(servers, 6, [2]int{0, 0})
+	s.run(servers, 4, [2]int{30, 0})
+	servers[0] = servers[0].copied(false)
+	expectHidden(t, servers, "serial")
+
+	s.addTo = func(d *datum.Datum, _ time.Time, _ int) { d.AddNum("serial", 1800*s.random.Float64()) }
+	s.run(servers, 4, [2]int{0, 0})
+	expectHidden(t, servers)
+}
+
+// A number of the year is constant until New Year's Day.
+func TestColumnFollowsOnceItChanges(t *testing.T) {
+	year := ofDays("year", func(days float64) float64 { return 2024 + math.Floor(days/11) })
+	servers, s := cluster(t, Options{Linear: true}, 1), shopWith(timeColumn, year)
+	s.run(servers, 6, [2]int{0, 0})
+	s.run(servers, 4, [2]int{3, 0})
+	expectHidden(t, servers, "time")
+	s.run(servers, 7, [2]int{3, 0})
+	expectHidden(t, servers, "time", "year")
+}
+
+// The sign-up is in milliseconds, and the delay of the labels is too short to explain its gap.
+func TestClocksAreComparedInOneUnit(t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 1))
+	joined := func(d *datum.Datum, when time.Time, fraud int) {
+		d.AddString("joined", when.AddDate(0, 0, (fraud-1)*(20+r.IntN(200))).Format(time.DateTime))
+	}
+	servers, s := cluster(t, Options{Linear: true}, 1), shopWith(millis, joined)
+	s.run(servers, 6, [2]int{0, 0})
+	s.run(servers, 14, [2]int{3, 0})
+	expectHidden(t, servers, "millis")
+}
+
+// A counter has begun to rise late, so it is no follower, and its gap is a far larger share of its span than that of the times.
+func TestLateClockOverrulesNoCounter(t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 1))
+	restarted := ofDays("counter", func(days float64) float64 { return max(days-20, r.Float64()/100) })
+	servers, s := cluster(t, Options{Linear: true}, 1), shopWith(timeColumn, restarted)
+	s.run(servers, 27, [2]int{0, 0})
+	s.run(servers, 10, [2]int{4, 0})
+	expectHidden(t, servers, "counter", "time")
+}
+
+// In a few rows, a price can rise steadily and then jump.
+func TestYoungColumnIsNoClockYet(t *testing.T) {
+	l := newLearner(t, Options{Linear: true})
+	learn := func(price, label int) {
+		d := new(datum.Datum)
+		d.AddNum("price", float64(price))
+		l.learn(d, label)
+	}
+	for row := range 300 {
+		learn(row, (row%10)/9)
+	}
+	for row := range 30 {
+		learn(300+10*row, 1)
+	}
+	expectHidden(t, []*learner{l})
+}
+
+// Another server has hidden the dates. This one has compared too few rows for a verdict, all from before the delays.
+func TestEarlierRowsDoNotShowDates(t *testing.T) {
+	l, minute := newLearner(t, Options{Linear: true}), 0
+	learn := func(rows int) {
+		for range rows {
+			l.learn(purchase(minute, 1, 1), minute%2)
+			minute++
+		}
+	}
+	learn(60)
+	c := &l.ensemble.catalog
+	l.dates.hide(c, c.numbers["time"], true)
+	learn(40)
+	expectHidden(t, []*learner{l}, "time")
+	learn(40)
+	expectHidden(t, []*learner{l})
+}

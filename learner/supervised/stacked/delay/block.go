@@ -38,9 +38,6 @@ func (b *block) add(group int, time, lag float64) {
 	s.squares += off * (lag - s.lag)
 }
 
-// deviation returns the standard deviation of the lags.
-func (s *sample) deviation() float64 { return math.Sqrt(s.squares / s.rows) }
-
 // extremes returns the groups with the least and the most lag. Both are nil unless two groups can be compared.
 func (b *block) extremes() (quick, slow *sample) {
 	for i := range b.groups {
@@ -93,12 +90,12 @@ func (d *Detector) judgeBlock(group int, inferred bool) Verdict {
 	d.slowest = slow.lag + 1
 
 	// The larger deviation is used for both groups, because a few examples understate the deviation.
-	deviation := max(quick.deviation(), slow.deviation())
+	deviation := math.Sqrt(max(quick.squares/quick.rows, slow.squares/slow.rows))
 	standardError := deviation * math.Sqrt(1/quick.rows+1/slow.rows)
 	gap, harmless := slow.lag-quick.lag, min(d.Span()/1000, hour)
 	if gap > harmless && gap > significant*standardError {
 		verdict := d.suspect.judge(quick, slow, deviation)
-		if inferred && !(d.suspect.keepsPace(quick, slow) && areApart(quick, slow)) {
+		if inferred && !d.suspect.keepsPace(quick, slow, deviation) {
 			verdict = Open
 		}
 		d.endBlock()

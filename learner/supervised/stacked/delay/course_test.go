@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// courseOf returns the course of 5,000 values of one class.
-func courseOf(value func(row float64) float64) *Course {
+// courseOf returns the direction after 5,000 values of one class, and whether any of the later half has refuted it.
+func courseOf(value func(row float64) float64) (direction float64, refuted bool) {
 	var c Course
 	var s Sampler
 	var sorted []float64
@@ -25,12 +25,13 @@ func courseOf(value func(row float64) float64) *Course {
 		if s.Draws(0, r.Uint64()) {
 			c.Add(0, x, rank)
 		}
+		refuted = refuted || row >= 2500 && c.Refuted()
 	}
-	return &c
+	return c.Direction(), refuted
 }
 
 func TestCourses(t *testing.T) {
-	r := rand.New(rand.NewPCG(2, 0))
+	var r *rand.Rand
 	for name, c := range map[string]struct {
 		value     func(row float64) float64
 		direction float64
@@ -44,12 +45,13 @@ func TestCourses(t *testing.T) {
 		"starts again":    {func(row float64) float64 { return math.Mod(row, 4000) }, 1, false},
 		"constant":        {func(float64) float64 { return 1 }, 0, false},
 		"noise":           {func(float64) float64 { return r.NormFloat64() }, 0, true},
+		"a cycle":         {func(row float64) float64 { return math.Mod(row, 1700) - row/100 }, 0, false},
 		"seasons":         {func(row float64) float64 { return math.Sin(row / 500) }, 0, true},
 		"sorted at first": {func(row float64) float64 { return min(row, 500) * max(r.Float64(), min(500-row, 1)) }, 0, true},
 	} {
-		course := courseOf(c.value)
-		if course.Direction() != c.direction || course.Refuted() != c.refuted {
-			t.Errorf("%s: the direction is %v, and refuted is %v", name, course.Direction(), course.Refuted())
+		r = rand.New(rand.NewPCG(2, 0))
+		if direction, refuted := courseOf(c.value); direction != c.direction || refuted != c.refuted {
+			t.Errorf("%s: the direction is %v, and refuted is %v", name, direction, refuted)
 		}
 	}
 }
@@ -71,5 +73,18 @@ func TestSamplerDrawsFewRowsOfTheLeader(t *testing.T) {
 	}
 	if drawn := draw(50, 1); drawn[1] < 24 {
 		t.Errorf("it draws %d of a run of 50 rare rows", drawn[1])
+	}
+}
+
+// The first batch of a loaded model is a step if it has passed the rows of its file.
+func TestCourseBeyondMissedRows(t *testing.T) {
+	for rank, want := range map[float64]float64{1: 1, 0.5: 0} {
+		var c Course
+		for row := range clockScore * batchSize {
+			c.Add(0, float64(row), func(float64) float64 { return rank })
+		}
+		if c.Direction() != want {
+			t.Errorf("at the rank %v, the direction is %v", rank, c.Direction())
+		}
 	}
 }

@@ -249,37 +249,23 @@ func TestDelaysBecomeEqual(t *testing.T) {
 func TestNoticedAfterAShuffledImport(t *testing.T) {
 	list := stream{16, 1000, rare(0.1), nil}.arrived(rand.New(rand.NewPCG(1, 0)))
 	list[14999].Class = 1
-	list[14900], list[14999] = list[14999], list[14900]
+	list[14990], list[14999] = list[14999], list[14990]
+	list[14999].Class = 0
 	frauds := slices.DeleteFunc(slices.Clone(list[15000:]), func(e event) bool { return e.Class == 0 })
 	if first, _ := follow(new(Detector), counted(append(list[:15000], frauds...))); first < 15000 || first > 15020 {
 		t.Errorf("it is noticed after %d rows, of which 15,000 were imported", first)
 	}
 }
 
-// A model learns its file again, in which the rare label comes in runs.
+// The file of a model has had early frauds, too. Their delays vary, so only the slow label shows that time advances.
 func TestResumedDetectorForgetsAWrongAssumption(t *testing.T) {
-	runs := func(_ *rand.Rand, day float64) int { return int(40*day) % 5 / 4 }
-	list := counted(stream{2, 1000, runs, nil}.arrived(nil))
-	if first, _ := follow(new(Resume(start, start+40*day, []float64{32000, 8000})), list); first >= 0 {
-		t.Errorf("the delays count as unequal after %d rows", first)
-	}
-}
+	list := stream{36, 500, rare(0.05), func(r *rand.Rand, class int, _ float64) float64 {
+		return []float64{20, 10 * r.Float64()}[class]
+	}}.arrived(rand.New(rand.NewPCG(1, 0)))
+	list = slices.DeleteFunc(list, func(e event) bool { return e.arrival < 33 })
 
-// With few frauds, one block begins before the delays are equal, and has too little lag for a verdict of either kind.
-func TestFewFraudsShowEqualDelays(t *testing.T) {
-	for seed := range uint64(8) {
-		r := rand.New(rand.NewPCG(seed, 0))
-		list := stream{65, 100, rare(0.03), func(_ *rand.Rand, class int, day float64) float64 {
-			if day < 25 && class == 1 {
-				return 0
-			}
-			return 6
-		}}.arrived(r)
-		for day := range slices.Chunk(list, 100) {
-			shuffled(r, day)
-		}
-		if first, unequal := follow(new(Detector), counted(list)); first < 0 || unequal {
-			t.Errorf("seed %d: unequal is %v in the end, and first after %d rows", seed, unequal, first)
-		}
+	d := Resume(start, start+33*day, []float64{6500, 700})
+	if first, _ := follow(&d, counted(list)); first < 0 || first > 1000 {
+		t.Errorf("it is noticed after %d rows", first)
 	}
 }

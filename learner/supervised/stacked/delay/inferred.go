@@ -41,13 +41,9 @@ func (d *Detector) tailIsAbrupt(usual float64) bool {
 	return (othersOccurred || beginsSparse) && majorPrevailed && wasDense
 }
 
-// keepsPace reports whether two groups have advanced about equally far in the latest strikes, as they do if one is only late.
-func (s *suspect) keepsPace(quick, slow *sample) bool {
+// keepsPace reports whether two groups have advanced about equally far since the first strike, as they do if one is only late.
+// An advance below the deviation within a group may be an accident.
+func (s *suspect) keepsPace(quick, slow *sample, deviation float64) bool {
 	a, b := quick.time-s.firstQuick, slow.time-s.firstSlow
-	return min(a, b) > max(a, b)/2
-}
-
-// areApart reports whether the gap between two groups is large, compared with the deviation within the more regular one.
-func areApart(quick, slow *sample) bool {
-	return slow.lag-quick.lag > 2*min(quick.deviation(), slow.deviation())
+	return min(a, b) > max(a, b)/2 && min(a, b) > deviation
 }

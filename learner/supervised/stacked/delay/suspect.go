@@ -12,9 +12,7 @@ type suspect struct {
 	quickBefore float64 // quickTime before the blocks that advances counts
 	strikes     float64 // the number of advances since the slow group has last passed the quick one's dates
 
-	// firstQuick and firstSlow are the mean times of the groups at the second strike. The first one's block may have waited
-	// long for the slow group.
-	firstQuick, firstSlow float64
+	firstQuick, firstSlow float64 // the mean times of the groups at the first strike
 }
 
 // judge evaluates a block. deviation is the standard deviation of the lags within a group.
@@ -26,7 +24,7 @@ func (s *suspect) judge(quick, slow *sample, deviation float64) Verdict {
 		if s.advances == 0 {
 			s.quickBefore = s.quickTime
 		}
-		if s.strikes <= 1 {
+		if s.strikes == 0 {
 			s.firstQuick, s.firstSlow = quick.time, slow.time
 		}
 		s.advances++
