@@ -60,15 +60,15 @@ func (l *Local) Settle() {
 	}
 }
 
-// Test gives a regression the errors of a test. An engine without quantiles has no ranges.
-func (l *Local) Test(pairs []engine.Pair) engine.Coverage {
+// TakeTest gives the engine the record of a test's answers, if it keeps such a record.
+func (l *Local) TakeTest(record engine.Part) error {
 	e, ok := l.server.model.engine.(engine.Tester)
 	if !ok {
-		return engine.Coverage{}
+		return nil
 	}
 	l.server.model.Lock()
 	defer l.server.model.Unlock()
-	return e.Test(pairs)
+	return e.TakeTest(record.Pack(nil))
 }
 
 // Silhouette returns how well the clusters fit their points, if the engine knows that.

@@ -17,6 +17,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/commands/config"
 	"github.com/jubatus/jubatus-go/cmd/internal/commands/demo"
 	"github.com/jubatus/jubatus-go/cmd/internal/commands/dump"
+	"github.com/jubatus/jubatus-go/cmd/internal/commands/fit"
 	"github.com/jubatus/jubatus-go/cmd/internal/commands/health"
 	"github.com/jubatus/jubatus-go/cmd/internal/commands/journal"
 	"github.com/jubatus/jubatus-go/cmd/internal/commands/jubactl"
@@ -92,6 +93,7 @@ func registerCommands(called func(name string) string, stdout, stderr io.Writer)
 	r.add(categoryTools, journal.Command())
 	r.add(categoryTools, journal.CheckpointCommand())
 	r.add(categoryTools, notations.Command())
+	r.add(categoryTools, fit.Command())
 	r.add(categoryTools, linkCommand(r.programs))
 	r.add(categoryTools, completion.Command(programUsage))
 	return r

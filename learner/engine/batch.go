@@ -19,9 +19,3 @@ type Batch interface {
 	// Answers returns what the model has answered to each example before it learned it.
 	Answers() []Target
 }
-
-// Pair is a regression's estimate for an example, and its target.
-type Pair struct{ Estimate, Target float64 }
-
-// Coverage says how often the 90 % range was right.
-type Coverage struct{ Ranges, Right int }

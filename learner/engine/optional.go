@@ -202,10 +202,10 @@ type Settler interface {
 	Settle()
 }
 
-// Tester is a regression whose quantiles can come from the errors of a test.
+// Tester is an Engine whose quantiles or thresholds can come from a test.
 type Tester interface {
-	// Test takes the errors of a test, and returns how often the ranges were right in it (exclusive lock).
-	Test(pairs []Pair) Coverage
+	// TakeTest replaces the record of the recent answers by a packed one (exclusive lock).
+	TakeTest(record []byte) error
 }
 
 // Clusterer is a clustering that knows how well its clusters fit their points.

@@ -82,7 +82,7 @@ func (p *pass) learnPrepared(ctx context.Context, flow examples.Flow) error {
 func (p *pass) count(batch []examples.Example, answers []estimator.Answer, err error) error {
 	for i := 0; i < len(batch) && err == nil; i++ {
 		p.score.Add(batch[i].Truth, answers[i])
-		p.calibration.add(batch[i].Truth, answers[i])
+		p.calibration.add(&batch[i], answers[i])
 	}
 	p.step(p.score.Rows + p.skipped + p.weightless)
 	return err

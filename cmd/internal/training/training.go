@@ -4,7 +4,6 @@ package training
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -18,12 +17,13 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/training/score"
 	"github.com/jubatus/jubatus-go/docs"
 	"github.com/jubatus/jubatus-go/learner/disk/newmodel"
-	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/feedback/calibration"
 )
 
 // Trainer trains models with the same rows.
 type Trainer struct {
 	Rows, Tests *examples.Converter // Tests is nil if there are none
+	Order       examples.Order      // the order of Rows
 	Verbatim    bool                // whether configurations must not get the kinds of the columns
 	KeepOrder   bool                // whether the servers of a cluster must not learn at the same time
 	Progress    table.Progress
@@ -47,14 +47,16 @@ type Candidate struct {
 	Method                 string // the method's name, if several are compared
 	Passes                 int    // how often it learned all rows
 	Seconds                float64
-	Rows                   int                 // how many rows a model without labels has learned
-	Oddest                 []OddRow            // an anomaly detector's highest-scoring rows, sorted by score
-	Sample                 outliergroup.Sample // the first rows that an anomaly detector has learned
-	Learned                *score.Score        // from predicting each row before it was learned; nil for a model without labels
-	Tested                 *score.Score        // from the test; nil if there is none
-	Rare                   *score.Rare         // nil unless a classifier has a rare label
-	Coverage               engine.Coverage     // how often a regression's ranges were right in the test
-	Skipped, Weightless    int                 // rows without a label or an id, and with the weight 0
+	Rows                   int                  // how many rows a model without labels has learned
+	Oddest                 []OddRow             // an anomaly detector's highest-scoring rows, sorted by score
+	Sample                 outliergroup.Sample  // the first rows that an anomaly detector has learned
+	Learned                *score.Score         // from predicting each row before it was learned; nil for a model without labels
+	Tested                 *score.Score         // from the test; nil if there is none
+	TestedLabels           []string             // the labels that a classifier had in the test
+	TestedAfter            int                  // the rows that the model had learned by then
+	Rare                   *score.Rare          // nil unless a classifier has a rare label
+	Coverage               calibration.Coverage // how often a regression's ranges were right in the test
+	Skipped, Weightless    int                  // rows without a label or an id, and with the weight 0
 	Warnings, TestWarnings []string
 	Err                    error // the error that excludes the method from the comparison
 }
@@ -95,62 +97,6 @@ func (r *Trainer) try(ctx context.Context, method string, config []byte, limit t
 		c.Model.Close()
 	}
 	return c, err
-}
-
-// measure trains the model of a candidate with all rows, and tests it. Only the first pass counts for
-// the score of what it learned.
-func (r *Trainer) measure(ctx context.Context, c *Candidate, limit time.Duration) error {
-	r.Rows.Reset()
-	m := c.Model
-	step, end := r.Progress.Begin(strings.TrimSpace("learning "+c.Method), r.Rows.Estimate())
-	defer func() { end() }()
-	if m.Type == examples.NearestNeighbor {
-		return r.store(ctx, c, step)
-	}
-	if !examples.Supervised(m.Type) {
-		return c.observe(ctx, r.Rows, step)
-	}
-	begin := time.Now()
-	learn := pass{model: m, rows: r.Rows, score: score.New(m.Type), step: step, limit: limit, learn: true, keepOrder: r.KeepOrder}
-	err := learn.run(ctx)
-	c.Learned, c.Skipped, c.Weightless, c.Warnings = learn.score, learn.skipped, learn.weightless, r.Rows.Warnings()
-	c.Labels = slices.Collect(maps.Keys(c.Learned.Labels))
-	if err == nil && c.Learned.Rows == 0 && c.Weightless > 0 {
-		err = errors.New("all rows with a label have the weight 0")
-	} else if err == nil && c.Learned.Rows == 0 {
-		err = cmp.Or(r.Rows.Stopped, errors.New("no row has a label"))
-	}
-	for pass := 1; pass < c.Passes && err == nil; pass++ {
-		err = m.Learn(ctx, r.Rows.LabeledInMemory())
-	}
-	if m.Local != nil && err == nil {
-		m.Local.Settle()
-	}
-	calibrating := beginCalibration(c)
-	known := &examples.Knowledge{}
-	if err == nil && r.Tests != nil && r.Tests.Format().Sparse() {
-		known, err = m.Knowledge(ctx)
-	}
-	if err == nil && r.Tests != nil && r.Rows.Stopped == nil {
-		end()
-		step, end = r.Progress.Begin(strings.TrimSpace("testing "+c.Method), r.Tests.Estimate())
-		c.Tested = score.New(m.Type)
-		c.Tested.CompareWith(c.Learned.Usual())
-		r.Tests.Follow(r.Rows, c.Labels, known)
-		test := pass{model: m, rows: r.Tests, score: c.Tested, calibration: calibrating, step: step, limit: limit}
-		if err = test.run(ctx); err == nil && c.Tested.Rows == 0 {
-			err = r.Tests.Explain(errors.New("no row of the test has a label"))
-		}
-		c.TestWarnings = r.Tests.Warnings()
-		if r.Tests.Stopped != nil { // an interrupted test does not affect the model
-			c.Tested, err = nil, nil
-		}
-	}
-	if err == nil {
-		calibrating.finish(ctx, c)
-	}
-	c.Seconds = time.Since(begin).Seconds()
-	return err
 }
 
 // patience is how long a method may take when several are compared.

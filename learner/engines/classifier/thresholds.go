@@ -43,3 +43,8 @@ func (e *stackedEngine) getThresholds(out, label []byte) ([]byte, error) {
 	}
 	return e.thresholds.Table(string(label)).Append(out), nil
 }
+
+// TakeTest implements engine.Tester.
+func (e *stackedEngine) TakeTest(record []byte) error {
+	return calibration.Replace(&e.thresholds, record)
+}

@@ -48,7 +48,7 @@ func (e *stackedEngine) estimateQuantiles(call *engine.Call) error {
 	})(call)
 }
 
-// Test implements engine.Tester.
-func (e *stackedEngine) Test(pairs []engine.Pair) engine.Coverage {
-	return e.errors.Test(pairs)
+// TakeTest implements engine.Tester.
+func (e *stackedEngine) TakeTest(record []byte) error {
+	return calibration.Replace(&e.errors, record)
 }

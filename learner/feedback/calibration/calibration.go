@@ -73,6 +73,15 @@ func (m Model) unpackRecord(r *mpack.Reader, from engine.Source) (commit func(),
 	return m.Record.Unpack(r, from)
 }
 
+// Replace sets a record to a packed one.
+func Replace(record Record, packed []byte) error {
+	commit, err := record.Unpack(new(mpack.NewReader(packed)), engine.FromFile)
+	if err == nil {
+		commit()
+	}
+	return err
+}
+
 // Refuse is the handler of get_thresholds and estimate_quantiles for a model without a record.
 func Refuse(*engine.Call) error { return outcome.NotCalibrated }
 

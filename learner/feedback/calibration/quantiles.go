@@ -7,7 +7,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 	"github.com/jubatus/jubatus-go/rpc/outcome"
 )
@@ -168,22 +167,4 @@ func (e *Errors) SampledRange(estimate float64, now func() time.Time) Range {
 		return Range{}
 	}
 	return e.Range(estimate)
-}
-
-// Test adds the pairs of a test, and checks each against the range that it had before. If there are enough,
-// they replace the older pairs: rows that are learned in random order have smaller errors than later rows do.
-func (e *Errors) Test(pairs []engine.Pair) (c engine.Coverage) {
-	if len(pairs) >= neighbors {
-		e.Clear()
-	}
-	for _, p := range pairs {
-		if r := e.Range(p.Estimate); r.Known {
-			c.Ranges++
-			if r.Contains(p.Target) {
-				c.Right++
-			}
-		}
-		e.Add(Pair(p))
-	}
-	return c
 }

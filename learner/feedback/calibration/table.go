@@ -122,22 +122,3 @@ func readTable(d *mpack.Decoder) (t tally) {
 	}
 	return t
 }
-
-// Ranking counts all answers of a test for one label. The zero value is empty.
-type Ranking struct{ all tally }
-
-// Add counts an example to which the model has given the label with the given probability.
-func (r *Ranking) Add(probability float64, hasLabel bool) {
-	r.all.answers++
-	r.all.weight++
-	h, bin := histogramOf(&r.all, ""), binOf(math.Log(probability/max(1-probability, 0)))
-	if hasLabel {
-		h.examples++
-		h.hits[bin]++
-	} else {
-		h.misses[bin]++
-	}
-}
-
-// Table returns the thresholds of the label.
-func (r *Ranking) Table() Table { return r.all.table("") }

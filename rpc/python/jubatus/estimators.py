@@ -10,7 +10,7 @@ import warnings
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import Any, TypeVar
 
-from . import _labels, _locks, _model, _modelfile, _ngrams, _notations, _stored_columns, _tables
+from . import _forward, _labels, _locks, _model, _modelfile, _ngrams, _notations, _stored_columns, _tables
 from . import program as _program
 from .classifier.client import Classifier as _Classifier
 from .common import _chunks, _forms, _values
@@ -31,7 +31,7 @@ _MAX_DECLARATIONS = 1 << 15  # the limit of a configuration
 
 # The attributes of a fitted estimator. is_fitted_ is set last and removed first, because queries take no lock.
 _LEARNED = ("is_fitted_", "_model", "_columns", "_declared", "_weighted", "_ordered", "_spellings", "classes_",
-            "n_features_in_", "feature_names_in_", "_present_forms")
+            "n_features_in_", "feature_names_in_", "_present_forms", "_may_have_times")
 
 
 def _table(X: Any) -> _tables.Table:
@@ -83,6 +83,7 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
     _CONFIG: Mapping[str, Any] = {}
     _declared: dict[str, Any] | None  # the configuration, if it can declare columns
     _present_forms = False  # whether the model is known to have no values in their earlier forms
+    _may_have_times = False  # whether the first table has dates, or names that could stand for years or periods
     ngrams = False  # for stored pickles that lack the attribute
 
     def __init__(self, config: Mapping[str, Any] | _modelfile.Path | None = None, passes: int | None = None,
@@ -96,6 +97,8 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
     def fit(self: _Self, X: Any, y: Any, sample_weight: Any = None) -> _Self:
         """Learns a new model. By default, it learns the rows once, in random order.
 
+        If the rows have times of events, it answers the latest ones before it learns them. Its quantiles and
+        thresholds are then from these answers.
         With another method or edition than the default, it learns a small table several times.
         sample_weight says how much each row counts; 0 leaves it out.
         """
@@ -103,8 +106,21 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
             self._forget()
             self._encode(examples, X, y, sample_weight)
             usual = 1 if self._declared else min(max(1, 1000 // len(examples)), 10)
-            self._train(examples, self.passes or usual, self.shuffle)
+            passes = self.passes or usual
+            if passes > 1 or not self._fit_forward(examples):
+                self._train(examples, passes, self.shuffle)
         return self
+
+    def _fit_forward(self, examples: _chunks.Spool) -> bool:
+        """Replaces the empty model by one that has learned the examples, if they have times of events."""
+        if self._declared is None or not self._may_have_times:
+            return False
+        content = _forward.fit(self._SERVICE.SERVICE, self._declared, examples, self.shuffle, self.program)
+        if content is None:
+            return False
+        self._model = _model.Model(self._SERVICE, None, content)
+        self._set_fitted()
+        return True
 
     def save(self, path: _modelfile.Path) -> None:
         """Writes a model file for "jubatus serve", "jubatus model create --from" and load."""
@@ -305,6 +321,7 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
             return not _stored_columns.roots(self._key(name)) & columns.keys()
 
         notations = _notations.of(table, self._columns, undeclared, self.program)
+        self._may_have_times = bool(notations) or self._columns.named or not table.ordered
         written = {name: each for name, each in notations.items() if each is not None}
         for name, kind in {**self._columns.declarations(table), **written}.items():
             if len(columns) < _MAX_DECLARATIONS:

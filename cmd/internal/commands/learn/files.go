@@ -106,14 +106,14 @@ func idOf(t *training.Candidate) string {
 		return modelID
 	}
 	model, baseline := t.Score().Results()
-	metric, tested := "accuracy", 0
+	metric, learned, tested := "accuracy", t.Learned.Rows, 0
 	if t.Model.Type == "regression" {
 		metric = "rmse"
 	}
 	if t.Tested != nil {
-		tested = t.Tested.Rows
+		learned, tested = t.TestedAfter, t.Tested.Rows
 	}
-	return fmt.Sprintf("%s %s=%.4g baseline=%.4g learned=%d tested=%d", modelID, metric, model.Main, baseline.Main, t.Learned.Rows, tested)
+	return fmt.Sprintf("%s %s=%.4g baseline=%.4g learned=%d tested=%d", modelID, metric, model.Main, baseline.Main, learned, tested)
 }
 
 // next prints the files that were written, and the commands that use them.

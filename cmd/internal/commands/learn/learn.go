@@ -9,12 +9,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -55,9 +52,10 @@ Texts can also be in a file of fastText, or in a folder for each label.
 
 The label decides what is trained: a classifier for texts and a few repeated
 integers, and otherwise a regression. Every row is predicted before it is learned, so
-that all of them test the model. The result is a model file, its configuration and a
-picture of the learning curve. --type anomaly and --type clustering need no label. A
-recommender needs --user and --item instead, and --type nearest_neighbor a column of ids.
+that all of them test the model. If the rows have times, the latest fifth is the test.
+The result is a model file, its configuration and a picture of the learning curve.
+--type anomaly and --type clustering need no label. A recommender needs --user and
+--item instead, and --type nearest_neighbor a column of ids.
 
 Ctrl-C ends the input, and keeps what was learned.
 
@@ -70,7 +68,7 @@ If the labels come later or never, --outcomes joins them from another topic or f
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "label", Aliases: []string{"l"}, Usage: "the `COLUMN` to predict: its name, or its number from 1"},
 			&cli.StringFlag{Name: "type", Usage: "classifier, regression, anomaly, clustering, recommender or nearest_neighbor"},
-			&cli.StringFlag{Name: "test", Usage: "a `FILE` to test the model with after it has learned, or a share such as 20%, for the last rows"},
+			&cli.StringFlag{Name: "test", Usage: "a `FILE` to test the model with, or a share such as 20%, for the latest rows, which it then learns, too"},
 			&cli.StringFlag{Name: "out", Usage: "the `PATH` of the files to write, without extension (default: the name of FILE)"},
 			&cli.BoolFlag{Name: "force", Usage: "replace files that are not from an earlier run"},
 			&cli.StringFlag{Name: "format", Value: "text", Usage: "text or json, for the result"},
@@ -81,7 +79,7 @@ If the labels come later or never, --outcomes joins them from another topic or f
 				&cli.StringSliceFlag{Name: "number", Usage: "use a `COLUMN` as numbers"},
 				&cli.StringSliceFlag{Name: "ignore", Usage: "leave out a `COLUMN`"},
 				&cli.BoolFlag{Name: "ngrams", Usage: "also learn pairs of words and sequences of characters: slower, but more accurate on most short texts"},
-				&cli.StringSliceFlag{Name: "history", Usage: "learn from the earlier rows of each id in a `COLUMN`, such as a card; keeps the order; can be repeated"},
+				&cli.StringSliceFlag{Name: "history", Usage: "learn from the earlier rows of each id in a `COLUMN`, such as a card; can be repeated"},
 				&cli.StringFlag{Name: "weight", Usage: "the `COLUMN` that says how much each row counts"},
 				&cli.StringFlag{Name: "zone", Usage: "the `ZONE` to which the model converts times, such as Europe/Berlin, or none (default: that of the data)"},
 			}},
@@ -437,8 +435,7 @@ func (r *run) learn(ctx context.Context, existing *estimator.Model) (*report.Rep
 		}
 	}
 
-	order, err := r.arrange(t)
-	if err != nil {
+	if err := r.arrange(); err != nil {
 		return nil, err
 	}
 	if r.Tests != nil {
@@ -447,7 +444,7 @@ func (r *run) learn(ctx context.Context, existing *estimator.Model) (*report.Rep
 	if err := r.checkOutcomes(); err != nil {
 		return nil, err
 	}
-	p := report.Begin(&r.Trainer, order, r.out, r.diag)
+	p := report.Begin(&r.Trainer, r.out, r.diag)
 	candidates, err := r.candidates(ctx, existing)
 	if err != nil {
 		return nil, err
@@ -480,52 +477,6 @@ func (r *run) learn(ctx context.Context, existing *estimator.Model) (*report.Rep
 // keysInUse returns the names by which the options and the model's configuration refer to columns.
 func (r *run) keysInUse() []string {
 	return slices.Concat(r.Text, r.Numbers, r.Ignore, r.History, r.Dates.Columns(), []string{r.Weight, r.ID, r.Time}, r.known.DeclaredKeys())
-}
-
-// openTests opens the file with the test, or takes the last rows, if --test is given.
-func (r *run) openTests() error {
-	if r.test == "" {
-		return nil
-	}
-	t := r.Rows
-	if text, ok := strings.CutSuffix(r.test, "%"); ok {
-		percent, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
-		switch {
-		case err != nil || !(percent > 0 && percent < 100):
-			return fmt.Errorf("--test %s: the share must be above 0%% and below 100%%", r.test)
-		case !t.Whole:
-			return fmt.Errorf("--test %s: %s is larger than the memory for it, so the test needs a FILE of its own", r.test, r.file)
-		case len(t.First) < 2:
-			return errors.New("a single row cannot be divided")
-		}
-		r.Tests = t.HoldOut(percent / 100)
-		return nil
-	}
-	input := r.input
-	input.Label = "" // The test has the columns of the learned table.
-	input.Learned = r.known.Learned()
-	if r.known.Kinds {
-		maps.Copy(input.Learned, t.Learned())
-	}
-	if t.Named() {
-		input.Names = t.Names()
-	}
-	if r.outcomes != nil {
-		input.Complete = r.outcomes.Completer(r.reading, []string{r.test}, input, true)
-	}
-	tests, err := r.openTestFile(input)
-	if share, number := strconv.ParseFloat(r.test, 64); errors.Is(err, fs.ErrNotExist) && number == nil {
-		if share < 1 { // a value below 1 is a fraction, as in scikit-learn
-			share *= 100
-		}
-		return fmt.Errorf("--test: there is no file %s; for a share, write %.6g%%", r.test, share)
-	} else if err == nil {
-		r.Tests, err = t.ForTest(tests, r.Choices)
-	}
-	if err != nil {
-		return fmt.Errorf("--test: %w", err)
-	}
-	return nil
 }
 
 // candidates trains the existing model, a new one, or one with each method. The best one comes first.

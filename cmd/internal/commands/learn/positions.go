@@ -33,10 +33,10 @@ func (r *run) positionsOf(ctx context.Context, m *estimator.Model) (positions.St
 }
 
 // recordPositions stores in a local model how far it has learned a topic, so that a consumer continues there once
-// the model is served. After an interruption, or with a share for testing, it has not learned all records up to
-// any offset. Its positions then stay as they are, so a consumer learns these records again.
+// the model is served. After an interruption, it has not learned all records up to any offset. Its positions then stay as they
+// are, so a consumer learns these records again.
 func (r *run) recordPositions(ctx context.Context, m *estimator.Model) error {
-	if r.topic == nil || r.Stopped() != nil || strings.HasSuffix(r.test, "%") {
+	if r.topic == nil || r.Stopped() != nil {
 		return nil
 	}
 	params := kafka.Reached(r.Rows.Table).Append(mpack.AppendRaw(mpack.AppendArrayHeader(nil, 2), ""))

@@ -5,8 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strconv"
-	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -78,7 +76,6 @@ func (r *run) learnRatings(ctx context.Context, existing *estimator.Model) (_ *r
 	if err != nil {
 		return nil, err
 	}
-	p.Warn(r.file, droppedUsers(before, statusOf(ctx, model))...)
 	p.ShowRatings(rows)
 
 	if r.test != "" && !p.Interrupted {
@@ -90,6 +87,11 @@ func (r *run) learnRatings(ctx context.Context, existing *estimator.Model) (_ *r
 		}
 		p.ShowRanking(score)
 	}
+	if err := teachLog(ctx, candidate.Model, held.Log, func() {}); err != nil {
+		return nil, err
+	}
+	p.Warn(r.file, droppedUsers(before, statusOf(ctx, model))...)
+
 	if r.addr == "" {
 		err = r.save(ctx, p, candidate)
 	}
@@ -149,13 +151,14 @@ func (r *run) openRatings(columns ratings.Columns, open func(dataset.Options, ta
 
 // teachRatings trains a recommender, and returns the ratings for --test.
 func (r *run) teachRatings(ctx context.Context, p *report.Report, model *estimator.Model, rows *ratings.Reader, repeats bool) (held ratings.Holdout, err error) {
-	limit, share := 1<<20, 0.0
-	if text, ok := strings.CutSuffix(r.test, "%"); ok {
-		percent, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
-		limit, share = 0, percent/100
-		if err != nil || !(percent > 0 && percent < 100) {
-			return held, fmt.Errorf("--test %s: the share must be above 0%% and below 100%%", r.test)
-		}
+	share, err := r.testShare()
+	if err != nil {
+		return held, err
+	}
+
+	limit := 1 << 20
+	if share > 0 {
+		limit = 0
 	} else if r.test != "" {
 		columns := r.ratings
 		columns.Time = "" // the test rows need no order
@@ -184,9 +187,14 @@ func (r *run) teachRatings(ctx context.Context, p *report.Report, model *estimat
 		if share > 0 {
 			held = l.HoldOut(share, repeats)
 		}
-		pipeline := model.Pipeline()
-		err := l.Teach(ctx, pipeline, bar.Step)
-		return cmp.Or(pipeline.Wait(ctx), err)
+		return teachLog(ctx, model, l, bar.Step)
 	})
 	return held, err
+}
+
+// teachLog gives a recommender some ratings, and calls step after each.
+func teachLog(ctx context.Context, model *estimator.Model, l ratings.Log, step func()) error {
+	pipeline := model.Pipeline()
+	err := l.Teach(ctx, pipeline, step)
+	return cmp.Or(pipeline.Wait(ctx), err)
 }

@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/dataset"
+	"github.com/jubatus/jubatus-go/cmd/internal/dataset/rowdata"
 )
 
 // packedRows are rows in little more memory than they take in a file. As a dataset.Row, a short value
@@ -113,17 +114,14 @@ func (r packedRows) touch() (sum byte) {
 	return sum
 }
 
-// Sample yields n rows like All: one from each of n equal parts, at an irregular place, so that a period in the
-// rows does not bias it. The choice is reproducible.
+// Sample yields the rows of rowdata.Sample like All.
 func (r packedRows) Sample(n int) iter.Seq2[int, dataset.Row] {
 	if n >= len(r) {
 		return r.All
 	}
 	return func(yield func(int, dataset.Row) bool) {
-		random, row := rand.New(rand.NewPCG(3, 4)), dataset.Row{}
-		for part := range n {
-			from, to := part*len(r)/n, (part+1)*len(r)/n
-			i := from + random.IntN(to-from)
+		var row dataset.Row
+		for _, i := range rowdata.Sample(len(r), n) {
 			if row = r[i].unpack(row.Values); !yield(i, row) {
 				return
 			}
@@ -133,6 +131,17 @@ func (r packedRows) Sample(n int) iter.Seq2[int, dataset.Row] {
 
 // Column yields the values of a column with their lines. Each is valid until the next one.
 func (r packedRows) Column(id int) iter.Seq2[int, *dataset.Value] {
+	return func(yield func(int, *dataset.Value) bool) {
+		for i, v := range r.IndexedColumn(id) {
+			if !yield(r[i].line, v) {
+				return
+			}
+		}
+	}
+}
+
+// IndexedColumn is like Column with the indexes of the rows.
+func (r packedRows) IndexedColumn(id int) iter.Seq2[int, *dataset.Value] {
 	return func(yield func(int, *dataset.Value) bool) {
 		var values []dataset.Value
 		for i := range r {
@@ -145,7 +154,7 @@ func (r packedRows) Column(id int) iter.Seq2[int, *dataset.Value] {
 				values = row.unpack(values).Values
 			}
 			for j := range values {
-				if int(values[j].Column) == id && !yield(r[i].line, &values[j]) {
+				if int(values[j].Column) == id && !yield(i, &values[j]) {
 					return
 				}
 			}

@@ -25,7 +25,7 @@ type Table struct {
 	size    int64           // the size of the file in bytes; 0 if it is not known
 	First   packedRows
 	Whole   bool            // whether First has all rows
-	HeldOut bool            // whether the rows were the last ones of another table
+	HeldOut bool            // whether the rows are also those of another table
 	Paused  bool            // whether First may be short, because a pipe has not delivered more
 	Endless bool            // whether First is just one batch of a topic, which shows nothing about later rows
 	values  []dataset.Value // a reused buffer for the values of a plain row
@@ -324,14 +324,16 @@ func (t *Table) Estimate() int {
 	}
 }
 
-// HoldOut removes a share of the rows at the end, and returns them as another table. The table must have at least
-// two rows, and both tables get at least one.
-func (t *Table) HoldOut(share float64) *Table {
-	n := int(float64(len(t.First))*share + 0.5)
-	cut := len(t.First) - min(max(n, 1), len(t.First)-1)
-	rest := &Table{Reader: t.Reader, Closer: io.NopCloser(nil), Name: t.Name, ctx: t.ctx, First: t.First[cut:], Whole: true, HeldOut: true}
-	t.First = t.First[:cut]
-	return rest
+// HoldOut returns some of the rows as another table.
+func (t *Table) HoldOut(rows packedRows) *Table {
+	return &Table{Reader: t.Reader, Closer: io.NopCloser(nil), Name: t.Name, ctx: t.ctx, First: rows, Whole: true, HeldOut: true}
+}
+
+// Narrow leaves only the rows from one index up to another in First, until restore is called.
+func (t *Table) Narrow(from, to int) (restore func()) {
+	all := t.First
+	t.First = all[from:to]
+	return func() { t.First = all }
 }
 
 // ErrNoRows is the error for opening an empty table.

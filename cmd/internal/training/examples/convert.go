@@ -176,8 +176,9 @@ func (c *Converter) request(row dataset.Row) string {
 	return ""
 }
 
-// LabeledInMemory returns the examples in memory that have a label.
+// LabeledInMemory returns the examples in memory that have a label. It adds nothing to the warnings.
 func (c *Converter) LabeledInMemory() (all []Example) {
+	defer func(bad problems) { c.bad = bad }(slices.Clone(c.bad))
 	for _, row := range c.First.All {
 		if x := c.Convert(row); x.Labeled {
 			all = append(all, x)

@@ -120,11 +120,6 @@ func (c *Converter) ForTest(t *table.Table, want Choices) (*Converter, error) {
 	return tests, nil
 }
 
-// HoldOut removes a share of the rows at the end, and returns a converter for them. The table must have at least two rows.
-func (c *Converter) HoldOut(share float64) *Converter {
-	return &Converter{schema: c.schema, Table: c.Table.HoldOut(share)}
-}
-
 // Follow prepares the converter to test a model that has learned labels from the rows of the converter learned. If
 // k has the model's columns, the rows get the zeros that predict would send.
 func (c *Converter) Follow(learned *Converter, labels []string, k *Knowledge) {

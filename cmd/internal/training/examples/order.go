@@ -4,77 +4,121 @@ import (
 	"cmp"
 	"fmt"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/dataset/dates"
-	"github.com/jubatus/jubatus-go/internal/cell"
+	"github.com/jubatus/jubatus-go/cmd/internal/training/forward"
 )
+
+// Arrangement is what the user and the model ask of the order of a table's rows.
+type Arrangement struct {
+	Keep    bool    // whether the rows stay in the order of the file
+	History bool    // whether the model needs them in the order of their events
+	Shuffle bool    // whether it learns better in random order; rows that are sorted by their label are shuffled anyway
+	Share   float64 // the share of the rows that the user wants tested, or 0
+	Forward bool    // whether the latest rows are tested without a share, if the rows have times
+}
 
 // Order is the order of a table's rows, and what is done about it.
 type Order struct {
 	Shuffled  bool   `json:"shuffled"`
-	OrderedBy string `json:"ordered_by,omitempty"` // the column of times whose order the shuffled rows had
+	OrderedBy string `json:"ordered_by,omitempty"` // the column with the times of the events
 
 	Sorted bool `json:"-"` // whether the rows are sorted by the label
 	Kept   bool `json:"-"` // whether the user has asked to keep the order
 
-	ForHistory bool `json:"-"` // whether it is kept for the history of ids
+	ForHistory bool `json:"-"` // whether it is that of the events, for the history of ids
+
+	Before int           `json:"-"` // how many rows are learned before some are tested
+	Clock  forward.Clock `json:"-"` // reads the column OrderedBy
+	Reach  float64       `json:"-"` // see forward.Plan
 }
 
-// Arrange calls takeTests, which may hold out rows. Unless keep is set, it then shuffles the other rows if they are
-// sorted by their label, or if always is set. A test has the last rows of the file, unless these would lack some labels.
-func (c *Converter) Arrange(keep, always bool, takeTests func() error) (Order, error) {
-	may := Supervised(c.Type) && c.Whole && !keep
-	o := Order{Kept: keep, Sorted: Supervised(c.Type) && c.sorted()}
-	if o.Sorted && !keep && !c.Whole && !c.Paused {
-		return o, fmt.Errorf("%s: the rows are sorted by %.40q, and there are too many to shuffle them, so the model would favor the last ones. "+
-			"Shuffle the file, or add --keep-order", c.Name, c.Columns[c.Label].Name)
+// Arrange puts the rows in the order in which they are learned. It also returns those that are tested first, or nil: the
+// latest ones if they have times, and otherwise the last ones of the file, unless these would lack some labels.
+func (c *Converter) Arrange(a Arrangement) (o Order, tests *Converter, err error) {
+	o = Order{Kept: a.Keep, ForHistory: a.History}
+	if !Supervised(c.Type) {
+		return o, nil, nil
 	}
-	if o.Shuffled = o.Sorted && may; o.Shuffled {
-		c.First.Shuffle()
+	if !c.Whole {
+		return o, nil, c.checkStreamedOrder(a)
 	}
 	if c.Stopped != nil {
-		return o, nil
+		a.Share, a.Forward = 0, false
 	}
-	if err := takeTests(); err != nil {
-		return o, err
+
+	plan, dated := c.planByTime(a, &o)
+	if !dated {
+		if plan, err = c.planByPlace(a, &o); err != nil {
+			return o, nil, err
+		}
 	}
-	if may && always && !o.Shuffled {
-		o.Shuffled, o.OrderedBy = true, c.timeOrder()
+	if len(plan.Tested) > 0 {
+		tests = &Converter{schema: c.schema, Table: c.HoldOut(forward.Pick(c.First, plan.Tested)), learns: true}
+	}
+	c.First = forward.Pick(c.First, plan.Learned)
+	o.Before, o.Reach = plan.Before, plan.Reach
+	return o, tests, nil
+}
+
+// planByTime plans a test with the latest rows, if they have the times of events.
+func (c *Converter) planByTime(a Arrangement, o *Order) (plan forward.Plan, dated bool) {
+	wanted := a.Forward || a.History || a.Shuffle || a.Share > 0
+	if !wanted {
+		return plan, false
+	}
+	events, dated := c.events()
+	if !dated || a.Keep && !events.Rises() {
+		return plan, false
+	}
+
+	o.OrderedBy, o.Clock = events.Key, events.Clock
+	o.Shuffled = a.Shuffle && !a.Keep && !a.History
+	options := forward.Options{Share: a.Share, Shuffle: o.Shuffled, Keep: a.Keep}
+	if a.Forward {
+		options.Share = cmp.Or(a.Share, forward.DefaultShare(len(events.rows)))
+	}
+	if len(c.First) <= sampleFrom { // hashing would take long for a larger table, whose model depends little on the order
+		options.Print = func(i int) uint64 {
+			x := c.Convert(c.First.At(events.rows[i]))
+			return x.print(events.Key)
+		}
+	}
+	return events.complete(forward.LatestRows(events.Times, options), len(c.First)), true
+}
+
+// planByPlace plans a test with the last rows of the file.
+func (c *Converter) planByPlace(a Arrangement, o *Order) (forward.Plan, error) {
+	o.Sorted = c.sorted()
+	if o.Sorted && a.History && !a.Keep {
+		return forward.Plan{}, fmt.Errorf("%s: a history needs the rows from the oldest to the newest, but they are sorted by the label, "+
+			"and no column has their times. Sort the file, or add --keep_order if its order is right", c.Name)
+	}
+
+	mayShuffle := !a.Keep && !a.History
+	o.Shuffled = mayShuffle && (o.Sorted || a.Shuffle)
+	if o.Shuffled && o.Sorted {
 		c.First.Shuffle()
 	}
-	return o, nil
+	return forward.LastRows(len(c.First), forward.Options{Share: a.Share, Shuffle: o.Shuffled && !o.Sorted}), nil
 }
 
-// timeOrder returns the name of a column of times by which the rows in memory are sorted, or "".
-func (c *Converter) timeOrder() string {
-	times := c.sampledTimes()
-	for i, column := range c.Columns {
-		if ordered(times[int32(i)]) {
-			return column.Name
+// checkStreamedOrder returns an error if the first rows of a table that does not fit in memory need another order.
+func (c *Converter) checkStreamedOrder(a Arrangement) error {
+	if a.Keep {
+		return nil
+	}
+	if a.History {
+		if events, dated := c.events(); dated && events.Rises() {
+			return nil
+		} else if dated {
+			return fmt.Errorf("%s: a history needs the rows in the order of %.40q, and there are too many to sort them. "+
+				"Sort the file, or add --keep-order if its order is right", c.Name, events.Key)
 		}
 	}
-	return ""
-}
-
-// sampledTimes returns the times in a sample of the rows in memory, in their order, by the indexes of the columns.
-func (c *Converter) sampledTimes() map[int32][]float64 {
-	const enough = 1000
-	times := map[int32][]float64{}
-	for _, row := range c.First.Sample(enough) {
-		for _, v := range row.Values {
-			column, own := &c.Columns[v.Column], &c.stats[v.Column]
-			if column.Use != AsTime && !own.isTime() && !own.hasDates() {
-				continue
-			}
-
-			if t, ok := dates.Time(&v, cmp.Or(column.spelling.Dates, own.dates.notation)); ok {
-				times[v.Column] = append(times[v.Column], cell.Seconds(t))
-			} else if own.isUnixTime() {
-				x, _ := cell.Point.Parse(Text(&v)) // the order is the same in all units
-				times[v.Column] = append(times[v.Column], x)
-			}
-		}
+	if !c.Paused && c.sorted() {
+		return fmt.Errorf("%s: the rows are sorted by %.40q, and there are too many to shuffle them, so the model would favor the last ones. "+
+			"Shuffle the file, or add --keep-order", c.Name, c.Columns[c.Label].Name)
 	}
-	return times
+	return nil
 }
 
 // sorted reports whether the rows in memory are sorted by their label.

@@ -27,6 +27,8 @@ func (s Set) users() []string { return slices.Sorted(maps.Keys(s)) }
 // Holdout has the ratings for a test.
 type Holdout struct {
 	Set
+	// Log has the ratings that were taken from a log. The model learns them after the test.
+	Log Log
 	// Random says why the ratings are a random sample and not the last rows, or is empty.
 	Random string
 }
@@ -35,7 +37,7 @@ type Holdout struct {
 // unsuitable for a test. repeats is whether the model recommends items again.
 func (l *Log) HoldOut(share float64, repeats bool) Holdout {
 	if l.Unordered != "" {
-		return Holdout{l.holdOutRandom(share), "the rows are " + l.Unordered}
+		return l.holdOutRandom(share, "the rows are "+l.Unordered)
 	}
 
 	all := l.Ratings
@@ -53,15 +55,15 @@ func (l *Log) HoldOut(share float64, repeats bool) Holdout {
 		return knownUser && liked && recommendable
 	}
 	if !slices.ContainsFunc(all[cut:], testable) {
-		return Holdout{l.holdOutRandom(share), "the last rows have no further item of an earlier user"}
+		return l.holdOutRandom(share, "the last rows have no further item of an earlier user")
 	}
 
 	l.Ratings = all[:cut]
-	return Holdout{Set: held}
+	return Holdout{Set: held, Log: Log{Ratings: all[cut:]}}
 }
 
 // holdOutRandom removes and returns a random but reproducible share of each user's items. Each user keeps at least one.
-func (l *Log) holdOutRandom(share float64) Set {
+func (l *Log) holdOutRandom(share float64, why string) Holdout {
 	held, random := SetOf(l.Ratings), rand.New(rand.NewPCG(1, 2))
 	for _, user := range held.users() {
 		items := slices.Sorted(maps.Keys(held[user]))
@@ -76,9 +78,13 @@ func (l *Log) holdOutRandom(share float64) Set {
 		}
 	}
 
+	h := Holdout{Set: held, Log: Log{Unordered: l.Unordered}, Random: why}
 	l.Ratings = slices.DeleteFunc(l.Ratings, func(r Rating) bool {
 		_, hidden := held[r.User][r.Item]
+		if hidden {
+			h.Log.Ratings = append(h.Log.Ratings, r)
+		}
 		return hidden
 	})
-	return held
+	return h
 }

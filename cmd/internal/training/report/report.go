@@ -78,7 +78,8 @@ func resultOf(c *training.Candidate) methodResult {
 }
 
 // Begin shows the columns, what will be done with them, and the order of the rows unless that is as in the file.
-func Begin(r *training.Trainer, o examples.Order, out, diag io.Writer) *Report {
+func Begin(r *training.Trainer, out, diag io.Writer) *Report {
+	o := r.Order
 	p := &Report{File: r.Rows.Name, Type: r.Rows.Type, Columns: r.Rows.Columns, Sampled: r.Rows.Sampled, Order: o, trainer: r, out: out, diag: diag}
 	if examples.Supervised(p.Type) {
 		p.Label = p.Columns[r.Rows.Label].Name
@@ -89,10 +90,10 @@ func Begin(r *training.Trainer, o examples.Order, out, diag io.Writer) *Report {
 		fmt.Fprintf(out, "The rows are sorted by %s, so they are learned in random order.\n", label)
 	case o.Sorted && o.Kept:
 		fmt.Fprintf(out, "The rows are sorted by %s. Models learn better from mixed rows, without --keep_order.\n", label)
-	case o.ForHistory:
+	case o.ForHistory && r.Tests == nil:
 		fmt.Fprintln(out, "The rows are learned in their order, and each label counts as known at once. If yours come later, the figures are too good.")
-	case o.OrderedBy != "":
-		fmt.Fprintf(out, "The rows are in the order of %s, but are learned in random order, so only --test gives a fair figure. --keep_order keeps theirs.\n", display.Cut(o.OrderedBy, 40))
+	case o.ForHistory && o.OrderedBy != "":
+		fmt.Fprintf(out, "The rows are learned in the order of %s.\n", display.Cut(o.OrderedBy, 40))
 	case o.Shuffled:
 		fmt.Fprintln(out, "The rows are learned in random order. --keep_order keeps theirs.")
 	}
@@ -108,9 +109,7 @@ const maxShown = 40
 // describe shows the columns and what will be done with them.
 func (p *Report) describe(w io.Writer, r *training.Trainer) {
 	rows := display.Count(len(r.Rows.First)) + " rows"
-	if r.Tests != nil && r.Tests.HeldOut {
-		rows = fmt.Sprintf("%s rows to learn, %s to test", display.Count(len(r.Rows.First)), display.Count(len(r.Tests.First)))
-	} else if !r.Rows.Whole {
+	if !r.Rows.Whole {
 		rows = "the first " + rows
 	}
 	if p.Sampled > 0 {
@@ -208,8 +207,8 @@ func (p *Report) evaluate(w io.Writer, candidates []*training.Candidate) {
 	best, r := candidates[0], p.trainer
 	p.Warn(p.File, r.Rows.LabelWarnings()...)
 	var mismatches []string
-	if best.Tested != nil {
-		mismatches = append(r.Tests.Mismatches(), best.Tested.Unlearned(best.Labels)...)
+	if best.Tested != nil && !r.Tests.HeldOut {
+		mismatches = append(r.Tests.Mismatches(), best.Tested.Unlearned(best.TestedLabels)...)
 		p.Warn(r.Tests.Name, append(best.TestWarnings, mismatches...)...)
 	}
 	if p.Skipped > 0 {
@@ -221,6 +220,9 @@ func (p *Report) evaluate(w io.Writer, candidates []*training.Candidate) {
 	fmt.Fprintln(w)
 	if len(candidates) > 1 {
 		p.compare(w, candidates)
+		if best.Tested != nil {
+			p.describeTest(w, best)
+		}
 		return
 	}
 	counted := best.Score()
@@ -228,7 +230,7 @@ func (p *Report) evaluate(w io.Writer, candidates []*training.Candidate) {
 	which := "the latest rows"
 	if best.Tested != nil {
 		which = "the test"
-		fmt.Fprintf(w, "This is for %s rows that were not learned.\n", display.Count(best.Tested.Rows))
+		p.describeTest(w, best)
 		score.WriteCoverage(w, best.Coverage)
 	} else {
 		fmt.Fprintln(w, "Every row was predicted before it was learned.")
@@ -241,6 +243,23 @@ func (p *Report) evaluate(w io.Writer, candidates []*training.Candidate) {
 	}
 	counted.WriteLabels(w)
 	best.Rare.Write(w, which)
+}
+
+// describeTest says which rows have tested a candidate.
+func (p *Report) describeTest(w io.Writer, c *training.Candidate) {
+	rows := display.Count(c.Tested.Rows)
+	switch {
+	case !p.trainer.Tests.HeldOut:
+		fmt.Fprintf(w, "This is for %s rows that were not learned.\n", rows)
+		return
+	case p.OrderedBy != "":
+		fmt.Fprintf(w, "This is for the latest %s rows by %s. The model has learned them after this test.\n", rows, display.Cut(p.OrderedBy, 40))
+	default:
+		fmt.Fprintf(w, "This is for %s rows. The model has learned them after this test.\n", rows)
+	}
+	for _, sentence := range c.Tested.Unlearned(c.TestedLabels) {
+		fmt.Fprintf(w, "In the test, %s.\n", sentence)
+	}
 }
 
 // compare shows a line for each method, and one for the baseline.

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/cli/display"
-	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/feedback/calibration"
 )
 
@@ -68,7 +67,7 @@ func (r *Rare) Write(w io.Writer, which string) {
 }
 
 // WriteCoverage shows how often the 90 % range was right, if any row had one.
-func WriteCoverage(w io.Writer, c engine.Coverage) {
+func WriteCoverage(w io.Writer, c calibration.Coverage) {
 	if c.Ranges > 0 {
 		fmt.Fprintf(w, "The 90 %% range was right for %.1f %% of the last %s of them.\n",
 			100*float64(c.Right)/float64(c.Ranges), display.Count(c.Ranges))

@@ -7,9 +7,10 @@ import copy
 import itertools
 import random
 import re
+import shutil
 import tempfile
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from typing import Any
+from typing import Any, BinaryIO
 
 from ..errors import RPCError
 from ..msgpack import _array_header, _Packed
@@ -83,6 +84,11 @@ class Spool:
     def indexes(self) -> array.array[int]:
         """Returns the indexes of all rows, for shuffling."""
         return array.array("L", range(len(self)))
+
+    def copy_to(self, file: BinaryIO) -> None:
+        """Writes all rows to a file."""
+        self._file.seek(0)
+        shutil.copyfileobj(self._file, file)
 
     def read(self, indexes: Iterable[int]) -> Iterator[bytes]:
         """Yields the rows with some indexes."""
