@@ -138,8 +138,5 @@ func (r *Trainer) calibrate(ctx context.Context, c *Candidate, t *calibrationTes
 	if thresholds, ok := record.(*calibration.Thresholds); ok && hasRare {
 		c.Rare = score.NewRare(rare, thresholds.Table(rare))
 	}
-	if c.Model.Type == "regression" {
-		c.Coverage = calibration.TestedCoverage(t.pairs())
-	}
 	return err
 }

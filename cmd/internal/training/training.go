@@ -17,7 +17,6 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/training/score"
 	"github.com/jubatus/jubatus-go/docs"
 	"github.com/jubatus/jubatus-go/learner/disk/newmodel"
-	"github.com/jubatus/jubatus-go/learner/feedback/calibration"
 )
 
 // Trainer trains models with the same rows.
@@ -47,16 +46,15 @@ type Candidate struct {
 	Method                 string // the method's name, if several are compared
 	Passes                 int    // how often it learned all rows
 	Seconds                float64
-	Rows                   int                  // how many rows a model without labels has learned
-	Oddest                 []OddRow             // an anomaly detector's highest-scoring rows, sorted by score
-	Sample                 outliergroup.Sample  // the first rows that an anomaly detector has learned
-	Learned                *score.Score         // from predicting each row before it was learned; nil for a model without labels
-	Tested                 *score.Score         // from the test; nil if there is none
-	TestedLabels           []string             // the labels that a classifier had in the test
-	TestedAfter            int                  // the rows that the model had learned by then
-	Rare                   *score.Rare          // nil unless a classifier has a rare label
-	Coverage               calibration.Coverage // how often a regression's ranges were right in the test
-	Skipped, Weightless    int                  // rows without a label or an id, and with the weight 0
+	Rows                   int                 // how many rows a model without labels has learned
+	Oddest                 []OddRow            // an anomaly detector's highest-scoring rows, sorted by score
+	Sample                 outliergroup.Sample // the first rows that an anomaly detector has learned
+	Learned                *score.Score        // from predicting each row before it was learned; nil for a model without labels
+	Tested                 *score.Score        // from the test; nil if there is none
+	TestedLabels           []string            // the labels that a classifier had in the test
+	TestedAfter            int                 // the rows that the model had learned by then
+	Rare                   *score.Rare         // nil unless a classifier has a rare label
+	Skipped, Weightless    int                 // rows without a label or an id, and with the weight 0
 	Warnings, TestWarnings []string
 	Err                    error // the error that excludes the method from the comparison
 }

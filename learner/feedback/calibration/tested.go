@@ -19,41 +19,52 @@ func TestedThresholds(answers iter.Seq[*Answer]) *Thresholds {
 	return &Thresholds{own: joined(new(tally), &all)}
 }
 
-// TestedErrors returns the record for the rows that follow a test.
+// TestedErrors returns the record for the rows that follow a test, given its pairs in their order.
 //
-// A model that has estimated the test too low is just as likely to estimate the next period too high, because it has learned
-// the test's rows by then. So each error also counts with the opposite bias. Its other part keeps its sign, so that the
-// ranges of skewed targets stay skewed.
+// For a while, a forecast is too low, and then too high. Which of the two comes next is open, especially once the model has
+// learned the test's rows. So the bias of each part of the test counts with both signs. The rest of an error keeps its sign,
+// and the ranges of skewed targets stay skewed.
 func TestedErrors(pairs []Pair) *Errors {
-	const fewestInGroup, mostGroups = 20, 10
+	const margin = 1.4 // a few periods understate how large a bias can be
 
-	random := rand.New(rand.NewPCG(1, 2))
-	sample := slices.DeleteFunc(slices.Clone(pairs), func(p Pair) bool { return !p.valid() })
-	random.Shuffle(len(sample), func(i, j int) { sample[i], sample[j] = sample[j], sample[i] })
-	sample = last(sample, maxPairs/2)
-	slices.SortStableFunc(sample, func(a, b Pair) int { return cmp.Compare(a.Estimate, b.Estimate) })
-
+	pairs = slices.DeleteFunc(slices.Clone(pairs), func(p Pair) bool { return !p.valid() })
 	lowest := 0.0
-	if slices.ContainsFunc(sample, func(p Pair) bool { return p.Target < 0 }) {
+	if slices.ContainsFunc(pairs, func(p Pair) bool { return p.Target < 0 }) {
 		lowest = math.Inf(-1)
 	}
-	all := slices.Clone(sample)
-	groups := min(max(len(sample)/fewestInGroup, 1), mostGroups)
-	for i := range groups {
-		similar := sample[i*len(sample)/groups : (i+1)*len(sample)/groups]
-		b := bias(similar)
-		for _, p := range similar {
-			all = append(all, Pair{p.Estimate, max(p.Target-2*b, lowest)})
+	var all []Pair
+	for _, part := range similarParts(pairs) {
+		b := bias(part)
+		swing := float64(margin * b)
+		for _, p := range part {
+			unbiased := p.Target - b
+			all = append(all, Pair{p.Estimate, max(unbiased+swing, lowest)}, Pair{p.Estimate, max(unbiased-swing, lowest)})
 		}
 	}
 
-	// A server forgets the first pairs first, and these must not be the ones with the lowest estimates.
-	random.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
+	// The record keeps only the last pairs, and a server replaces the first ones first.
+	rand.New(rand.NewPCG(1, 2)).Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
 	e := new(Errors)
-	for _, p := range all {
+	for _, p := range last(all, maxPairs) {
 		e.Add(p)
 	}
 	return e
+}
+
+// similarParts divides pairs into a few periods, and each of these into its lower and its higher estimates. It reorders them.
+func similarParts(pairs []Pair) (parts [][]Pair) {
+	const fewestInPeriod, mostPeriods = 40, 5
+	periods := min(len(pairs)/fewestInPeriod, mostPeriods)
+	if periods == 0 {
+		return [][]Pair{pairs}
+	}
+
+	for i := range periods {
+		period := pairs[i*len(pairs)/periods : (i+1)*len(pairs)/periods]
+		slices.SortStableFunc(period, func(a, b Pair) int { return cmp.Compare(a.Estimate, b.Estimate) })
+		parts = append(parts, period[:len(period)/2], period[len(period)/2:])
+	}
+	return parts
 }
 
 // bias returns the mean error of some pairs, less the part that chance explains.
@@ -68,23 +79,4 @@ func bias(pairs []Pair) float64 {
 		variance += off * off / n
 	}
 	return math.Copysign(max(math.Abs(mean)-math.Sqrt(variance/n), 0), mean)
-}
-
-// Coverage says how often the 90 % range was right.
-type Coverage struct{ Ranges, Right int }
-
-// TestedCoverage checks the second half of a test against the ranges from its first half.
-func TestedCoverage(pairs []Pair) (c Coverage) {
-	half := len(pairs) / 2
-	errors := TestedErrors(pairs[:half])
-	for _, p := range pairs[half:] {
-		r := errors.Range(p.Estimate)
-		if r.Known {
-			c.Ranges++
-		}
-		if r.Contains(p.Target) {
-			c.Right++
-		}
-	}
-	return c
 }

@@ -18,10 +18,17 @@ def fit(service: str, config: Mapping[str, Any], examples: _chunks.Spool, shuffl
         return None
 
     with _process.TemporaryFolder() as folder:
-        config_name, examples_name = os.path.join(folder, "config.json"), os.path.join(folder, "examples")
+        config_name = os.path.join(folder, "config")
+        examples_name = os.path.join(folder, "examples")
+        model_name = os.path.join(folder, "model")
         with open(config_name, "w", encoding="utf-8") as text:
             json.dump(config, text)
         with open(examples_name, "wb") as file:
             examples.copy_to(file)
+
         options = [] if shuffle else ["--keep_order"]
-        return program._run(path, "fit", *options, service, config_name, examples_name) or None
+        program._run(path, "fit", *options, service, config_name, examples_name, model_name)
+        if not os.path.exists(model_name):
+            return None
+        with open(model_name, "rb") as model:
+            return model.read()

@@ -22,12 +22,12 @@ import (
 func Command() *cli.Command {
 	return command.New(command.Spec{
 		Name:  "fit",
-		Usage: "print the file of a model that has learned some examples and was tested with the latest ones",
-		Description: `EXAMPLES has pairs of a target and a datum in MessagePack. Nothing is printed if they have no
+		Usage: "write a model that has learned some examples, and was tested with the latest ones",
+		Description: `EXAMPLES has pairs of a target and a datum in MessagePack. Nothing is written if they have no
 times of events, do not fit in memory, or include one that the model refuses. The caller then
 trains a server.`,
 		Flags:  []cli.Flag{&cli.BoolFlag{Name: "keep_order", Usage: "do not shuffle or sort the examples"}},
-		Args:   "TYPE CONFIG EXAMPLES",
+		Args:   "TYPE CONFIG EXAMPLES MODEL",
 		Hidden: true,
 		Run:    run,
 	})
@@ -64,8 +64,7 @@ func run(c *cli.Context, args []string) error {
 		return err
 	}
 	return m.Local.Export(c.Context, "fit", func(head, model []byte) error {
-		_, err := c.App.Writer.Write(slices.Concat(head, model))
-		return err
+		return os.WriteFile(args[3], slices.Concat(head, model), 0o600)
 	})
 }
 

@@ -53,8 +53,6 @@ type methodResult struct {
 
 	Labels []score.LabelResult `json:"labels,omitempty"`     // from the test, if there is one
 	Rare   *score.Rare         `json:"rare_label,omitempty"` // from the test, if there is one
-
-	Within90 *float64 `json:"within_90,omitempty"` // how often the 90 % range was right in the test
 }
 
 // resultOf returns the result of a candidate with labels.
@@ -67,9 +65,6 @@ func resultOf(c *training.Candidate) methodResult {
 		if share, deviates := c.Tested.TotalShare(); deviates {
 			o.TotalShare = &share
 		}
-	}
-	if c.Coverage.Ranges > 0 {
-		o.Within90 = new(float64(c.Coverage.Right) / float64(c.Coverage.Ranges))
 	}
 	if c.Err != nil {
 		o.Error = c.Err.Error()
@@ -109,7 +104,9 @@ const maxShown = 40
 // describe shows the columns and what will be done with them.
 func (p *Report) describe(w io.Writer, r *training.Trainer) {
 	rows := display.Count(len(r.Rows.First)) + " rows"
-	if !r.Rows.Whole {
+	if r.Tests != nil && r.Tests.HeldOut {
+		rows += fmt.Sprintf(" to learn, %s to test first", display.Count(len(r.Tests.First)))
+	} else if !r.Rows.Whole {
 		rows = "the first " + rows
 	}
 	if p.Sampled > 0 {
@@ -231,7 +228,6 @@ func (p *Report) evaluate(w io.Writer, candidates []*training.Candidate) {
 	if best.Tested != nil {
 		which = "the test"
 		p.describeTest(w, best)
-		score.WriteCoverage(w, best.Coverage)
 	} else {
 		fmt.Fprintln(w, "Every row was predicted before it was learned.")
 	}

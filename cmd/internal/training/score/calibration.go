@@ -10,7 +10,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/feedback/calibration"
 )
 
-// This file reports the thresholds of a rare label, and the ranges of a regression.
+// This file reports the thresholds of a rare label.
 
 // RareLabel returns the label with the fewest rows, if the best label alone is unlikely to find it: of two labels, one with less
 // than a fifth of the rows.
@@ -64,12 +64,4 @@ func (r *Rare) Write(w io.Writer, which string) {
 		}
 	}
 	display.IndentedTable(w, lines)
-}
-
-// WriteCoverage shows how often the 90 % range was right, if any row had one.
-func WriteCoverage(w io.Writer, c calibration.Coverage) {
-	if c.Ranges > 0 {
-		fmt.Fprintf(w, "The 90 %% range was right for %.1f %% of the last %s of them.\n",
-			100*float64(c.Right)/float64(c.Ranges), display.Count(c.Ranges))
-	}
 }
