@@ -66,6 +66,7 @@ func (r *Trainer) learnAndTest(ctx context.Context, c *Candidate, limit time.Dur
 func (r *Trainer) learn(ctx context.Context, c *Candidate, p *pass, from, to int) error {
 	step, end := r.Progress.Begin(strings.TrimSpace("learning "+c.Method), r.Rows.Estimate())
 	defer end()
+	all := len(r.Rows.First)
 	defer r.Rows.Narrow(from, to)()
 
 	p.step = step
@@ -75,10 +76,17 @@ func (r *Trainer) learn(ctx context.Context, c *Candidate, p *pass, from, to int
 	for pass := 1; pass < c.Passes && err == nil; pass++ {
 		err = c.Model.Learn(ctx, r.Rows.LabeledInMemory())
 	}
-	if c.Model.Local != nil && err == nil {
+	if c.Model.Local != nil && err == nil && settles(to, all) {
 		c.Model.Local.Settle()
 	}
 	return err
+}
+
+// settles reports whether a model settles when it has learned some of all rows. Before a test, that gains too little for a
+// model with many rows to justify its time.
+func settles(learned, all int) bool {
+	const many = 50000
+	return learned == all || learned < many
 }
 
 // test sets the score of a candidate's test, if there is one. The result is nil unless that is also for thresholds or ranges.

@@ -120,7 +120,7 @@ func BenchmarkRows(b *testing.B) {
 				if err != nil {
 					b.Fatal(err)
 				}
-				if _, err := c.Arrange(false, true, func() error { return nil }); err != nil {
+				if _, _, err := c.Arrange(examples.Arrangement{Shuffle: true}); err != nil {
 					b.Fatal(err)
 				}
 				m, err := estimator.Open("classifier", []byte(`{"edition": 3, "method": "adaptive"}`), known)

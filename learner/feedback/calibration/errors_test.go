@@ -154,22 +154,6 @@ func TestErrorsMix(t *testing.T) {
 	}
 }
 
-// The errors of a large test replace those of the training, and those of a small one join them.
-func TestTest(t *testing.T) {
-	for rows, want := range map[int]struct{ ranges, pairs int }{150: {150, 650}, 1000: {1000 - fewestPairs, 1000}} {
-		var e Errors
-		observe(&e, 0, 500)
-		var test []engine.Pair
-		for _, p := range noisy(1, rows) {
-			test = append(test, engine.Pair(p))
-		}
-		c := e.Test(test)
-		if share := float64(c.Right) / float64(c.Ranges); c.Ranges != want.ranges || len(e.pairs) != want.pairs || share < 0.8 || share == 1 {
-			t.Errorf("a test of %d rows has %+v, and leaves %d pairs", rows, c, len(e.pairs))
-		}
-	}
-}
-
 func BenchmarkEvaluatedPair(b *testing.B) {
 	var e Errors
 	pairs := noisy(1, 4096)

@@ -95,11 +95,11 @@ func TestTableCountsAnswers(t *testing.T) {
 }
 
 func TestAveragePrecision(t *testing.T) {
-	var r Ranking
-	for i, hasLabel := range []bool{true, false, true, false, false} {
-		r.Add(1-0.2*float64(i), hasLabel)
+	var r Thresholds
+	for i, right := range []int{0, 1, 0, 1, 1} {
+		r.Add(answerTo(right, 1, float64(-i), 0))
 	}
-	if got, want := r.Table().AveragePrecision(), (1+2.0/3)/2; math.Abs(got-want) > 1e-9 {
+	if got, want := r.Table("0").AveragePrecision(), (1+2.0/3)/2; math.Abs(got-want) > 1e-9 {
 		t.Errorf("the average precision is %v, want %v", got, want)
 	}
 }

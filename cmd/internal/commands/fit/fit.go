@@ -47,7 +47,7 @@ func run(c *cli.Context, args []string) error {
 	if err != nil {
 		return err
 	}
-	plan, clock, dated := examples.PlanEncoded(all, k, c.Bool("keep_order"))
+	plan, clock, dated := examples.PlanEncoded(all, typ, k, c.Bool("keep_order"))
 	if !dated {
 		return nil
 	}

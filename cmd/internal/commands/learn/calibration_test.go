@@ -64,11 +64,8 @@ func TestRanges(t *testing.T) {
 	}
 	folder(t, map[string]string{"sales.csv": repeat("x,y", 3000, row), "few.csv": repeat("x,y", 20, row)})
 
-	stdout, _ := mustRun(t, "", "learn sales.csv --label y --test 20%")
-	if got := numbersIn(t, stdout, `The 90 % range was right for (\S+) %`)[0]; got < 86 || got > 94 {
-		t.Errorf("the range was right for %v %%", got)
-	}
-	stdout, _ = mustRun(t, "x\n50\n", "predict sales.jubatus - --quantiles 0.05,0.95")
+	mustRun(t, "", "learn sales.csv --label y --test 20%")
+	stdout, _ := mustRun(t, "x\n50\n", "predict sales.jubatus - --quantiles 0.05,0.95")
 	if q := numbersIn(t, stdout, `prediction,quantile_0.05,quantile_0.95\n50,\S+,(\S+),(\S+)\n`); q[0] < 228 || q[0] > 238 || q[1] < 262 || q[1] > 272 {
 		t.Errorf("the range is %v, want about 250 ± 16", q)
 	}

@@ -29,11 +29,12 @@ func TestHistory(t *testing.T) {
 	lines := purchases()
 	reversed := slices.Clone(lines)
 	slices.Reverse(reversed)
-	folder(t, map[string]string{"pay.csv": header + strings.Join(lines, ""), "newest.csv": header + strings.Join(reversed, "")})
+	byLabel := repeat("card,fraud", 100, func(i int) string { return fmt.Sprintf("c%d,%d", i%7, i/50) })
+	folder(t, map[string]string{"labels.csv": byLabel, "pay.csv": header + strings.Join(lines, ""), "newest.csv": header + strings.Join(reversed, "")})
 
 	stdout, _ := mustRun(t, "", "learn pay.csv --label fraud --history card")
 	config, _ := os.ReadFile("pay.json")
-	if !strings.Contains(stdout, "learned in their order") || !strings.Contains(string(config), `"card": {"kind": "category", "history": true}`) {
+	if !strings.Contains(stdout, "learned in the order of time") || !strings.Contains(string(config), `"card": {"kind": "category", "history": true}`) {
 		t.Errorf("it prints %s and writes %s", stdout, config)
 	}
 
@@ -47,9 +48,11 @@ func TestHistory(t *testing.T) {
 	}
 
 	mustRun(t, "", "learn newest.csv --label fraud --history card --keep-order")
+	if p := resultOf(t, "", "newest.csv", "--from", "pay.jubatus", "--out", "more"); p.OrderedBy != "time" || p.Shuffled {
+		t.Errorf("a model with a history continues with %+v", p)
+	}
 	for command, want := range map[string]string{
-		"newest.csv --label fraud --history card":            `not in the order of "time"`,
-		"newest.csv --from pay.jubatus":                      `not in the order of "time"`,
+		"labels.csv --label fraud --history card":            "sorted by the label",
 		"pay.csv --label fraud --history crad":               "crad",
 		"pay.csv --label fraud --history fraud":              "is the label",
 		"pay.csv --label fraud --history card --ignore card": "two ways",

@@ -130,7 +130,7 @@ func TestIris(t *testing.T) {
 	}
 
 	p := resultOf(t, "", "--label", "species", "iris.csv", "--test=30%") // replaces its own files
-	if r := p.Results[0]; !p.Shuffled || r.Test.Examples != 45 || r.Learned.Examples != 105 || r.Test.Accuracy < 0.9 || r.Learned.Accuracy < 0.8 {
+	if r := p.Results[0]; !p.Shuffled || r.Test.Examples != 45 || r.Learned.Examples != 150 || r.Test.Accuracy < 0.9 || r.Learned.Accuracy < 0.8 {
 		t.Errorf("%+v", p)
 	}
 }

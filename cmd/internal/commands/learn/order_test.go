@@ -17,8 +17,8 @@ func TestOrder(t *testing.T) {
 	for options, want := range map[string]string{
 		"t.csv --config 3.conf":                   "true at [c d]",
 		"t.csv --config 3.conf --ignore at":       "true at [c d]",
-		"t.csv --config 3.conf --keep_order":      "false  [c d]",
-		"t.csv --config 2.conf":                   "false  [c d]",
+		"t.csv --config 3.conf --keep_order":      "false at [c d]",
+		"t.csv --config 2.conf":                   "false at [c d]",
 		"sorted.csv --config 2.conf":              "true  [a b]",
 		"sorted.csv --config 3.conf":              "true  [a b]",
 		"sorted.csv --config 3.conf --keep_order": "false  [b]",
@@ -35,7 +35,7 @@ func TestOrder(t *testing.T) {
 	var answers []string
 	for _, options := range [][]string{nil, nil, {"--keep_order"}} {
 		_, stdout, _ := execute("", append(options, "t.csv", "--label", "y", "--config", "3.conf")...)
-		if strings.Contains(stdout, "only --test gives a fair figure") != (options == nil) || strings.Contains(stdout, "few rows") {
+		if !strings.Contains(stdout, "40 of the latest rows by at") || strings.Contains(stdout, "few rows") {
 			t.Errorf("%q:\n%s", options, stdout)
 		}
 		got, _ := predicted(t, "", "t.jubatus", "t.csv")

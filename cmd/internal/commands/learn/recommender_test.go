@@ -115,8 +115,8 @@ func TestLearningALogInTheOrderOfTime(t *testing.T) {
 			t.Errorf("%s: got %+v", args, s)
 		}
 		_, stdout, _ := executeAny("reader\nnew\n", "predict", "news.jubatus", "-", "--top", "1")
-		if !regexp.MustCompile("new,a1[0-3]\n").MatchString(stdout) {
-			t.Errorf("%s: a new reader gets %q, want one of the last four of the 14 learned articles", args, stdout)
+		if !regexp.MustCompile("new,a(1[89]|2[01])\n").MatchString(stdout) {
+			t.Errorf("%s: a new reader gets %q, want one of the last four of all 22 articles", args, stdout)
 		}
 	}
 }

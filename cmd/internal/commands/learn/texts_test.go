@@ -211,7 +211,7 @@ func TestLearnFolders(t *testing.T) {
 
 	for _, args := range [][]string{{root}, {root, "--input-format", "folders"}, {root + "/alarm", root + "/music", root + "/weather"}} {
 		p := resultOf(t, "", append(args, "--linear", "--test", "25%", "--out", "m")...)
-		if r := p.Results[0]; r.Learned.Examples+r.Test.Examples != 62 || len(r.Labels) != 3 || r.Test.Accuracy < 0.9 {
+		if r := p.Results[0]; r.Learned.Examples != 62 || len(r.Labels) != 3 || r.Test.Accuracy < 0.9 {
 			t.Errorf("%q: %+v", args, p)
 		}
 

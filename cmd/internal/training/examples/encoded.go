@@ -39,7 +39,7 @@ func Decode(encoded []byte, typ string) (all []Example, err error) {
 }
 
 // PlanEncoded is like Converter.Arrange for a model with the default test, if some examples have the times of events.
-func PlanEncoded(all []Example, k *Knowledge, keep bool) (p forward.Plan, clock forward.Clock, dated bool) {
+func PlanEncoded(all []Example, typ string, k *Knowledge, keep bool) (p forward.Plan, clock forward.Clock, dated bool) {
 	candidates := k.clocks(all)
 	if len(candidates) == 0 {
 		return p, clock, false
@@ -61,7 +61,8 @@ func PlanEncoded(all []Example, k *Knowledge, keep bool) (p forward.Plan, clock 
 	}
 
 	events := candidates[best]
-	options := forward.Options{Share: forward.DefaultShare(len(all)), Keep: keep, Shuffle: !keep && !k.HasHistory()}
+	options := forward.DefaultTest(len(all), typ)
+	options.Shuffle, options.Keep = !keep && !k.HasHistory(), keep
 	options.Print = func(row int) uint64 { return all[row].print(events.Key) }
 	return forward.LatestRows(events.Times, options), events.Clock, true
 }

@@ -77,16 +77,21 @@ func (c *Converter) labeledRows() (rows []int) {
 // times returns the times in a column for some rows.
 func (c *Converter) times(column int, clock *forward.Clock, rows []int) []float64 {
 	all := slices.Repeat([]float64{math.NaN()}, len(c.First))
-	lastText, lastTime := "", math.NaN() // many successive rows have the same date
+	known := map[string]float64{} // many rows have the same date
 	for i, v := range c.First.IndexedColumn(column) {
 		if v.Kind == dataset.Number {
 			all[i] = clock.OfNumber(v.Number)
 			continue
 		}
-		if v.Text != lastText {
-			lastText, lastTime = v.Text, clock.OfText(v.Text)
+
+		t, ok := known[v.Text]
+		if !ok {
+			t = clock.OfText(v.Text)
 		}
-		all[i] = lastTime
+		if !ok && len(known) < maxSeen {
+			known[v.Text] = t
+		}
+		all[i] = t
 	}
 	return forward.Pick(all, rows)
 }

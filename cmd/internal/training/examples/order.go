@@ -1,7 +1,6 @@
 package examples
 
 import (
-	"cmp"
 	"fmt"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/training/forward"
@@ -13,7 +12,7 @@ type Arrangement struct {
 	History bool    // whether the model needs them in the order of their events
 	Shuffle bool    // whether it learns better in random order; rows that are sorted by their label are shuffled anyway
 	Share   float64 // the share of the rows that the user wants tested, or 0
-	Forward bool    // whether the latest rows are tested without a share, if the rows have times
+	Forward bool    // whether the latest rows get the default test instead, if the rows have times
 }
 
 // Order is the order of a table's rows, and what is done about it.
@@ -72,10 +71,11 @@ func (c *Converter) planByTime(a Arrangement, o *Order) (plan forward.Plan, date
 
 	o.OrderedBy, o.Clock = events.Key, events.Clock
 	o.Shuffled = a.Shuffle && !a.Keep && !a.History
-	options := forward.Options{Share: a.Share, Shuffle: o.Shuffled, Keep: a.Keep}
+	options := forward.Options{Share: a.Share}
 	if a.Forward {
-		options.Share = cmp.Or(a.Share, forward.DefaultShare(len(events.rows)))
+		options = forward.DefaultTest(len(events.rows), c.Type)
 	}
+	options.Shuffle, options.Keep = o.Shuffled, a.Keep
 	if len(c.First) <= sampleFrom { // hashing would take long for a larger table, whose model depends little on the order
 		options.Print = func(i int) uint64 {
 			x := c.Convert(c.First.At(events.rows[i]))

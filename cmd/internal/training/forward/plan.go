@@ -5,11 +5,14 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/dataset/rowdata"
 )
 
 // Options say how rows are learned and tested.
 type Options struct {
 	Share   float64 // the share of the rows that are tested; 0 for no test
+	Most    int     // unless 0, a larger test is a sample of so many of its rows
 	Shuffle bool    // whether the rows are learned in random order
 	Keep    bool    // whether the rows are not sorted
 
@@ -35,13 +38,18 @@ func Pick[T any](all []T, indexes []int) []T {
 	return picked
 }
 
-// DefaultShare returns the share of some rows with times that is tested unless the user chooses one.
-func DefaultShare(rows int) float64 {
+// DefaultTest returns the test of some rows with times, unless the user chooses one. It saves time with a sample, which is
+// larger for a classifier, because a label may be rare.
+func DefaultTest(rows int, typ string) (o Options) {
 	const usual, fewestRows, fewestTested = 0.2, 50, 20
-	if rows < fewestRows {
-		return 0
+	if rows >= fewestRows {
+		o.Share = max(usual, fewestTested/float64(rows))
 	}
-	return max(usual, fewestTested/float64(rows))
+	o.Most = 5000
+	if typ == "classifier" {
+		o.Most = 40000
+	}
+	return o
 }
 
 // LastRows plans a test with the last of some rows that have no times. Its model has learned all others.
@@ -67,13 +75,15 @@ func LatestRows(times []float64, o Options) Plan {
 		sortTies(order[cut:], times, o.Print)
 	}
 
-	p := Plan{Learned: order, Before: cut, Tested: slices.Clone(order[cut:])}
+	p := Plan{Learned: order, Before: cut}
+	later := len(order) - cut
+	p.Tested = Pick(order[cut:], rowdata.Sample(later, cmp.Or(o.Most, later)))
 	if len(p.Tested) > 0 {
 		p.Reach = times[p.Tested[len(p.Tested)/2]] - times[order[cut-1]]
 	}
 	if o.Shuffle {
 		shuffle(order[:cut])
-		p.Before -= keptBack(cut, len(p.Tested))
+		p.Before -= keptBack(cut, later)
 		shuffle(order[p.Before:])
 	}
 	return p

@@ -87,7 +87,7 @@ func Begin(r *training.Trainer, out, diag io.Writer) *Report {
 		fmt.Fprintf(out, "The rows are sorted by %s. Models learn better from mixed rows, without --keep_order.\n", label)
 	case o.ForHistory && r.Tests == nil:
 		fmt.Fprintln(out, "The rows are learned in their order, and each label counts as known at once. If yours come later, the figures are too good.")
-	case o.ForHistory && o.OrderedBy != "":
+	case o.ForHistory && o.OrderedBy != "" && !o.Kept:
 		fmt.Fprintf(out, "The rows are learned in the order of %s.\n", display.Cut(o.OrderedBy, 40))
 	case o.Shuffled:
 		fmt.Fprintln(out, "The rows are learned in random order. --keep_order keeps theirs.")
@@ -249,7 +249,7 @@ func (p *Report) describeTest(w io.Writer, c *training.Candidate) {
 		fmt.Fprintf(w, "This is for %s rows that were not learned.\n", rows)
 		return
 	case p.OrderedBy != "":
-		fmt.Fprintf(w, "This is for the latest %s rows by %s. The model has learned them after this test.\n", rows, display.Cut(p.OrderedBy, 40))
+		fmt.Fprintf(w, "This is for %s of the latest rows by %s. The model has learned them after this test.\n", rows, display.Cut(p.OrderedBy, 40))
 	default:
 		fmt.Fprintf(w, "This is for %s rows. The model has learned them after this test.\n", rows)
 	}
