@@ -80,7 +80,7 @@ func TestPythonCurrentPackages(t *testing.T) {
 func TestPythonEstimators(t *testing.T) {
 	need.System(t)
 	t.Parallel()
-	if out, err := harness.CurrentPython(t, "-m", "unittest", "python/shared.py", "python/model_files.py", "python/zones.py", "python/dates.py", "python/ngrams.py", "python/history.py").CombinedOutput(); err != nil {
+	if out, err := harness.CurrentPython(t, "-m", "unittest", "python/shared.py", "python/model_files.py", "python/zones.py", "python/dates.py", "python/ngrams.py", "python/history.py", "python/forward.py").CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}
 }

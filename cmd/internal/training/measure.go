@@ -143,8 +143,12 @@ func (r *Trainer) calibrate(ctx context.Context, c *Candidate, t *calibrationTes
 		later = laterData(len(r.Tests.First), tested, r.Order.Clock, r.Order.Reach)
 	}
 	record, err := t.record(ctx, later)
-	if thresholds, ok := record.(*calibration.Thresholds); ok && hasRare {
-		c.Rare = score.NewRare(rare, thresholds.Table(rare))
+	if err != nil || !hasRare {
+		return err
 	}
-	return err
+
+	if c.Rare = score.NewRare(rare, t.thresholds(t.answers, nil).Table(rare)); c.Rare != nil {
+		c.Rare.Thresholds = record.(*calibration.Thresholds).Table(rare)
+	}
+	return nil
 }

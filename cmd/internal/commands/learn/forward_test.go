@@ -129,8 +129,8 @@ func TestThresholdsHoldForLaterRows(t *testing.T) {
 
 	mustRun(t, "", "learn pay.csv --label fraud --ignore weight")
 	all := thresholdsOf(t, "pay.jubatus", "true")
-	if all[0].Examples != 600 {
-		t.Errorf("the thresholds are from %v answers, want the 600 of the test", all[0].Examples)
+	if all[0].Examples != 204 {
+		t.Errorf("the thresholds are from %v answers, want the 204 that end with 40 frauds", all[0].Examples)
 	}
 	promised := all[slices.IndexFunc(all, func(x client.Threshold) bool { return x.Share <= 0.2 })]
 	answers, _ := predicted(t, "", "pay.jubatus", "next.csv", "--probability", "true")

@@ -35,6 +35,8 @@ type Rare struct {
 	Label            string            `json:"label"`
 	AveragePrecision float64           `json:"average_precision"`
 	Thresholds       calibration.Table `json:"thresholds"`
+
+	chance float64 // the average precision of a random ranking
 }
 
 // NewRare returns nil if the label has no thresholds.
@@ -42,7 +44,7 @@ func NewRare(label string, table calibration.Table) *Rare {
 	if len(table) == 0 {
 		return nil
 	}
-	return &Rare{label, table.AveragePrecision(), table}
+	return &Rare{label, table.AveragePrecision(), table, table[0].Precision}
 }
 
 // Write shows the average precision, and the highest thresholds that find a quarter, a half, three quarters and nine tenths of the
@@ -52,7 +54,7 @@ func (r *Rare) Write(w io.Writer, which string) {
 		return
 	}
 	fmt.Fprintf(w, "\n%s is rare. Its average precision is %.2f in %s (by chance: %.2g).\n\n",
-		display.Cut(r.Label, 40), r.AveragePrecision, which, r.Thresholds[0].Precision)
+		display.Cut(r.Label, 40), r.AveragePrecision, which, r.chance)
 
 	percent := func(x float64) string { return Format("classifier", x) }
 	lines := [][]string{{"probability from", "share of rows", "recall", "precision"}}
