@@ -129,4 +129,3 @@ func laterData(rows int, tested func(i int) examples.Example, clock forward.Cloc
 	}
 	return later
 }
-

@@ -89,6 +89,9 @@ func TestBirthdaysAreNoEvents(t *testing.T) {
 	if p := resultOf(t, "", "t.csv", "--label", "cost"); p.OrderedBy != "" || p.Results[0].Test.Examples != 0 {
 		t.Errorf("got %+v", p)
 	}
+	if p := resultOf(t, "", "t.csv", "--label", "cost", "--time", "d"); p.OrderedBy != "d" {
+		t.Errorf("with --time, got %+v", p)
+	}
 }
 
 // payment returns a payment of some hour. Large amounts are more often frauds, and frauds increase at the hour 2,400.

@@ -21,7 +21,7 @@ func outcomeFlags() []cli.Flag {
 		&cli.StringFlag{Name: "on", Usage: "the `COLUMN` with the id that an event shares with its outcome, or EVENTS=OUTCOMES if its names differ"},
 		&cli.StringFlag{Name: "within", Usage: "the `DURATION` after an event in which an outcome counts, such as 10m or 2d"},
 		&cli.StringFlag{Name: "otherwise", Usage: "the `LABEL` of an event without an outcome"},
-		&cli.StringFlag{Name: "time", Usage: "the `COLUMN` with times, if it is not recognized; it sorts a recommender's rows; with --outcomes, written like --on (default for a topic: its timestamps)"},
+		&cli.StringFlag{Name: "time", Usage: "the `COLUMN` with the times of the events, if it is not recognized; with --outcomes, written like --on (default for a topic: its timestamps)"},
 		&cli.BoolFlag{Name: "ignore_silence", Usage: "learn the events of a period without any outcomes, instead of taking it for an outage"},
 	}
 }

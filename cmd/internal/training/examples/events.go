@@ -28,7 +28,7 @@ func (c *Converter) events() (e events, found bool) {
 	var columns []int
 	for i := range c.Columns {
 		if clock := c.clock(i); clock.Unit != forward.NoUnit {
-			candidates = append(candidates, forward.Column{Clock: clock})
+			candidates = append(candidates, forward.Column{Clock: clock, Chosen: i == c.time})
 			columns = append(columns, i)
 		}
 	}

@@ -15,7 +15,8 @@ import (
 // Column is a column that may say when each row has happened.
 type Column struct {
 	Clock
-	Times []float64 // for each row; NaN if it has none
+	Times  []float64 // for each row; NaN if it has none
+	Chosen bool      // whether the user has named it as the column with the times
 }
 
 var (
@@ -33,6 +34,7 @@ const (
 	orderedNumbers
 	orderedYears
 	orderedDates
+	chosenDates
 )
 
 // Events returns the index of the column with the times of the events, or -1. Of two with the same evidence, it takes the
@@ -72,6 +74,8 @@ func (c Column) judge() (evidence int, middle float64) {
 
 	switch {
 	case distinct < fewestTimes:
+	case c.Chosen:
+		evidence = chosenDates
 	case c.Unit == Dates && (sorted || grouped):
 		evidence = orderedDates
 	case c.Unit == Dates && span <= longestSpan && !attributeName.MatchString(c.Key):
