@@ -93,7 +93,12 @@ func (e *Errors) spread(estimate float64, memory []float64) spread {
 	first = min(max(first, 0), len(x.pairs)-n)
 
 	s := spread{estimate, memory, x.negatives == 0}
+	isHighest := first+n == len(x.pairs)
 	for _, p := range x.pairs[first : first+n] {
+		// The errors of lower estimates would not reach down to 0, although that can be by far the most frequent target.
+		if isHighest && s.nonNegative && p.Target == 0 {
+			p.Estimate = max(p.Estimate, estimate)
+		}
 		s.errors = append(s.errors, p.Target-p.Estimate)
 	}
 	slices.Sort(s.errors)

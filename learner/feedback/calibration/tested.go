@@ -33,12 +33,13 @@ func TestedErrors(pairs []Pair) *Errors {
 		lowest = math.Inf(-1)
 	}
 	var all []Pair
-	for _, part := range similarParts(pairs) {
-		b := bias(part)
-		swing := float64(margin * b)
-		for _, p := range part {
-			unbiased := p.Target - b
-			all = append(all, Pair{p.Estimate, max(unbiased+swing, lowest)}, Pair{p.Estimate, max(unbiased-swing, lowest)})
+	for _, parts := range similarParts(pairs) {
+		for i, b := range biases(parts) {
+			swing := float64(margin * b)
+			for _, p := range parts[i] {
+				unbiased := p.Target - b
+				all = append(all, Pair{p.Estimate, max(unbiased+swing, lowest)}, Pair{p.Estimate, max(unbiased-swing, lowest)})
+			}
 		}
 	}
 
@@ -51,32 +52,41 @@ func TestedErrors(pairs []Pair) *Errors {
 	return e
 }
 
-// similarParts divides pairs into a few periods, and each of these into its lower and its higher estimates. It reorders them.
-func similarParts(pairs []Pair) (parts [][]Pair) {
+// similarParts divides pairs into a few periods. It returns the lower half of each period's estimates, and the higher one. It
+// reorders the pairs.
+func similarParts(pairs []Pair) (halves [2][][]Pair) {
 	const fewestInPeriod, mostPeriods = 40, 5
 	periods := min(len(pairs)/fewestInPeriod, mostPeriods)
 	if periods == 0 {
-		return [][]Pair{pairs}
+		halves[0] = [][]Pair{pairs}
 	}
 
 	for i := range periods {
 		period := pairs[i*len(pairs)/periods : (i+1)*len(pairs)/periods]
 		slices.SortStableFunc(period, func(a, b Pair) int { return cmp.Compare(a.Estimate, b.Estimate) })
-		parts = append(parts, period[:len(period)/2], period[len(period)/2:])
+		halves[0] = append(halves[0], period[:len(period)/2])
+		halves[1] = append(halves[1], period[len(period)/2:])
 	}
-	return parts
+	return halves
 }
 
-// bias returns the mean error of some pairs, less the part that chance explains.
-func bias(pairs []Pair) float64 {
-	n := float64(len(pairs))
-	mean, variance := 0.0, 0.0
-	for _, p := range pairs {
-		mean += (p.Target - p.Estimate) / n
+// biases returns the mean errors of some similar parts, less what chance explains. The noise is that of all parts, because
+// one part may lack the rare large errors.
+func biases(parts [][]Pair) []float64 {
+	means, variance := make([]float64, len(parts)), 0.0
+	for i, part := range parts {
+		for _, p := range part {
+			means[i] += (p.Target - p.Estimate) / float64(len(part))
+		}
+		for _, p := range part {
+			off := p.Target - p.Estimate - means[i]
+			variance += off * off / float64(len(part)*len(parts))
+		}
 	}
-	for _, p := range pairs {
-		off := p.Target - p.Estimate - mean
-		variance += off * off / n
+
+	for i, mean := range means {
+		chance := math.Sqrt(variance / float64(len(parts[i])))
+		means[i] = math.Copysign(max(math.Abs(mean)-chance, 0), mean)
 	}
-	return math.Copysign(max(math.Abs(mean)-math.Sqrt(variance/n), 0), mean)
+	return means
 }

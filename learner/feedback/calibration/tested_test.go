@@ -56,3 +56,14 @@ func TestTestedAnswersCountEqually(t *testing.T) {
 		t.Errorf("the table is %v", table)
 	}
 }
+
+// Most policies have no claim, also if the finished model's estimates are higher than those in the test.
+func TestRareClaims(t *testing.T) {
+	pairs := testPairs(400, func(*rand.Rand) float64 { return 0 })
+	pairs[0].Target, pairs[399].Target = 20000, 20000
+	var memory [neighbors]float64
+	s := TestedErrors(pairs).spread(150, memory[:0])
+	if low, high := s.quantile(0.05), s.quantile(0.7); low != 0 || high != 0 {
+		t.Errorf("the quantiles are %v and %v, want 0", low, high)
+	}
+}
