@@ -162,3 +162,24 @@ func TestThresholdsStayIfTheTestLacksALabel(t *testing.T) {
 		t.Errorf("the thresholds are from %v answers", answers)
 	}
 }
+
+// The good payments of the last quarter are not known yet.
+func TestExportThatEndsWithEarlyLabels(t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 1))
+	text := "time,amount,fraud\n"
+	for hour := range 2400 {
+		line, _ := payment(r, hour)
+		if fraud := r.IntN(6) == 0; fraud || hour < 1800 {
+			text += fmt.Sprintf("%s,%t\n", line, fraud)
+		}
+	}
+	next, _ := payment(r, 2400)
+	folder(t, map[string]string{"t.csv": text})
+
+	if tested := resultOf(t, "", "t.csv", "--label", "fraud").Results[0].Test; tested.Accuracy < 0.78 || tested.Examples > 360 {
+		t.Errorf("the test has %+v, want only rows from before the last quarter", tested)
+	}
+	if answers, _ := predicted(t, "time,amount\n"+next, "t.jubatus", "-"); answers[1][2] != "false" {
+		t.Errorf("the next payment gets %v", answers)
+	}
+}

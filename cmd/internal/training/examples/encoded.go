@@ -63,6 +63,9 @@ func PlanEncoded(all []Example, typ string, k *Knowledge, keep bool) (p forward.
 	events := candidates[best]
 	options := forward.DefaultTest(len(all), typ)
 	options.Shuffle, options.Keep = !keep && !k.HasHistory(), keep
+	for i := 0; i < len(all) && typ == "classifier"; i++ {
+		options.Labels = append(options.Labels, all[i].Label)
+	}
 	options.Print = func(row int) uint64 { return all[row].print(events.Key) }
 	return forward.LatestRows(events.Times, options), events.Clock, true
 }

@@ -19,7 +19,8 @@ import (
 // events are the rows with a label, and their times. A file may end with rows whose labels are not known yet.
 type events struct {
 	forward.Column
-	rows []int // the index of the row for each time
+	rows   []int    // the index of the row for each time
+	labels []string // the label for each time; nil for a regression
 }
 
 // events returns the times of the events, if a column has them. It need not be one that the model learns.
@@ -36,7 +37,7 @@ func (c *Converter) events() (e events, found bool) {
 		return e, false
 	}
 
-	e.rows = c.labeledRows()
+	e.rows, e.labels = c.labeledRows()
 	for i := range candidates {
 		candidates[i].Times = c.times(columns[i], &candidates[i].Clock, e.rows)
 	}
@@ -63,15 +64,20 @@ func (c *Converter) clock(i int) forward.Clock {
 	return clock
 }
 
-// labeledRows returns the indexes of the rows with a label.
-func (c *Converter) labeledRows() (rows []int) {
+// labeledRows returns the indexes of the rows with a label, and for a classifier these labels.
+func (c *Converter) labeledRows() (rows []int, labels []string) {
 	for i, v := range c.First.IndexedColumn(c.Label) {
-		isNew := len(rows) == 0 || rows[len(rows)-1] != i
-		if _, _, ok := c.answer(v); ok && isNew {
-			rows = append(rows, i)
+		label, _, ok := c.answer(v)
+		isRepeated := len(rows) > 0 && rows[len(rows)-1] == i
+		if !ok || isRepeated {
+			continue
+		}
+		rows = append(rows, i)
+		if c.Type == "classifier" {
+			labels = append(labels, label)
 		}
 	}
-	return rows
+	return rows, labels
 }
 
 // times returns the times in a column for some rows.

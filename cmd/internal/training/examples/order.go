@@ -76,6 +76,7 @@ func (c *Converter) planByTime(a Arrangement, o *Order) (plan forward.Plan, date
 		options = forward.DefaultTest(len(events.rows), c.Type)
 	}
 	options.Shuffle, options.Keep = o.Shuffled, a.Keep
+	options.Labels = events.labels
 	if len(c.First) <= sampleFrom { // hashing would take long for a larger table, whose model depends little on the order
 		options.Print = func(i int) uint64 {
 			x := c.Convert(c.First.At(events.rows[i]))

@@ -152,3 +152,16 @@ func TestPostpone(t *testing.T) {
 		}
 	}
 }
+
+func TestLabelsThatHaveChangedAreTested(t *testing.T) {
+	for step, want := range map[int]int{1: 0, 10: 100} {
+		var labels []string
+		c := column("a", func(i int) int {
+			labels = append(labels, fmt.Sprint(i >= 500))
+			return min(i, 500) + step*max(i-500, 0) + 1e6*(i/599)
+		})
+		if got := earlyRows(indexes(600), c.Times, labels); got != want {
+			t.Errorf("with steps of %d, %d rows are early, want %d", step, got, want)
+		}
+	}
+}

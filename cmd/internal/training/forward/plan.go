@@ -16,6 +16,8 @@ type Options struct {
 	Shuffle bool    // whether the rows are learned in random order
 	Keep    bool    // whether the rows are not sorted
 
+	Labels []string // those of the rows, if they are for a classifier
+
 	// Print, unless nil, returns a hash of a row's values. It orders the rows that have the same time before they are
 	// shuffled, so that the result does not depend on their order in the file.
 	Print func(row int) uint64
@@ -69,13 +71,18 @@ func LatestRows(times []float64, o Options) Plan {
 	if !o.Keep {
 		sortByTime(order, times)
 	}
+	all := order
+	if o.Labels != nil {
+		order = order[:len(order)-earlyRows(order, times, o.Labels)] // the model notices them best if they come last
+	}
+
 	cut := cutBetweenTimes(order, times, len(order)-tested(len(order), o.Share))
 	if o.Shuffle && o.Print != nil {
 		sortTies(order[:cut], times, o.Print)
 		sortTies(order[cut:], times, o.Print)
 	}
 
-	p := Plan{Learned: order, Before: cut}
+	p := Plan{Learned: all, Before: cut}
 	later := len(order) - cut
 	p.Tested = Pick(order[cut:], rowdata.Sample(later, cmp.Or(o.Most, later)))
 	if len(p.Tested) > 0 {
