@@ -54,6 +54,25 @@ func newStacked(cfg *config.Value, evaluate bool, store *waiting.Store, env engi
 	return e, nil
 }
 
+// Pack implements engine.Engine.
+func (e *stackedEngine) Pack(b []byte) []byte { return e.model.PackSteady(e.Model.Pack(b)) }
+
+// Unpack implements engine.Engine.
+func (e *stackedEngine) Unpack(r *mpack.Reader, from engine.Source) (commit func(), err error) {
+	setModel, err := e.Model.Unpack(r, from)
+	if err != nil {
+		return nil, err
+	}
+	setSteady, err := e.model.UnpackSteady(r, from)
+	if err != nil {
+		return nil, err
+	}
+	return func() {
+		setModel()
+		setSteady()
+	}, nil
+}
+
 // Waiting implements engine.Predictor.
 func (e *stackedEngine) Waiting() *waiting.Store { return e.handlers.Pending }
 

@@ -22,6 +22,7 @@ type Scratch struct {
 	earlier   opinions         // the opinions in the memo of a prediction whose label has arrived
 	outputs   [experts]float64 // a regression's answers, each in the scale of the expert's own target
 	stacked   float64          // a regression's estimate without the trend
+	following float64          // its estimate with the trend, which is the answer unless the steady blend applies
 	consulted bool             // whether the network has answered
 	duty      duty             // what the network does with a row that is learned next
 
@@ -116,8 +117,9 @@ func (e *ensemble) scoreLinear(s *Scratch) {
 // blend sets the scores. Unless all is set, it skips the network's experts that have no share. If
 // the network is not consulted, the linear model stands in for it.
 func (e *ensemble) blend(s *Scratch, all bool) {
+	isSteady := e.isSteady()
 	if e.network != nil {
-		e.scoreNetwork(s, all)
+		e.scoreNetwork(s, all || isSteady)
 	}
 	if !e.regression {
 		e.stack.blend(&s.answers, s.Scores)
@@ -131,7 +133,11 @@ func (e *ensemble) blend(s *Scratch, all bool) {
 	}
 	e.stack.blend(&s.answers, s.Scores)
 	s.stacked = e.value(0, s.Scores[0])
-	s.Scores[0] = e.estimate(s)
+	s.following = e.estimate(s)
+	s.Scores[0] = s.following
+	if isSteady {
+		s.Scores[0] = e.target.Plausible(e.steady.Estimate(new(e.steadyAnswers(s))))
+	}
 }
 
 // scoreNetwork sets the answers of the network's current and averaged weights. all is as for blend.

@@ -160,6 +160,9 @@ func (e *ensemble) ofTime(id uint32) bool {
 func (d *drift) forget(e *ensemble, r *rehearsal) {
 	e.stack.fade(0.05)
 	e.trend = trendExpert{}
+	if e.regression {
+		e.steady.Restart()
+	}
 	r.reservoir = d.probed
 	d.surprise = surprise{aftermath: aftermathRows}
 	r.warmUp = 0

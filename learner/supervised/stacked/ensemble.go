@@ -6,6 +6,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked/deep"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked/linear"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked/shape"
+	"github.com/jubatus/jubatus-go/learner/supervised/stacked/steady"
 )
 
 // ensemble answers rows and learns single ones. It has the experts, their stack, and the columns and labels that they know.
@@ -21,8 +22,9 @@ type ensemble struct {
 	linear  *linear.Models
 	network *deep.Network // nil if the model is only linear
 	stack   stack
-	trend   trendExpert // a classifier leaves it empty
-	settled uint32      // the highest feature that an earlier row had
+	trend   trendExpert  // a classifier leaves it empty
+	steady  steady.Blend // like trend
+	settled uint32       // the highest feature that an earlier row had
 }
 
 // totals are sums over all rows. common has them as of the last MIX, and is equal on all servers. all also includes the rows

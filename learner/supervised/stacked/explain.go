@@ -8,6 +8,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/learner/features/rows"
 	"github.com/jubatus/jubatus-go/learner/feedback/evaluation"
+	"github.com/jubatus/jubatus-go/learner/supervised/stacked/steady"
 )
 
 // Reasons are the parts of an answer by the places of the labels. A regression has one list, whose parts add
@@ -15,21 +16,62 @@ import (
 type Reasons [][]evaluation.Feature
 
 // Explain answers a row like Ask, and returns the parts of the answer: those of the linear models' features,
-// those of each column as KEY@trend and KEY@network, and the rest of the network's as "network".
+// those of each column as KEY@trend and KEY@network, and the rest as "network" or "level".
 func (m *Model) Explain(row *rows.Row, s *Scratch) (Reasons, error) {
 	e := &m.ensemble
 	if err := m.Ask(row, s); err != nil {
 		return nil, err
 	}
 	all := make(Reasons, len(s.Scores))
-	e.explainLinear(s, all)
+	if e.isSteady() {
+		e.explainSteady(s, all)
+		return all, nil
+	}
+
+	e.explainFollowing(s, all)
+	if s.consulted && e.stack.networkShare() != 0 {
+		e.explainNetwork(s, all)
+		addRest(all, "network", s.Scores, e.target.Raw.Mean)
+	}
+	return all, nil
+}
+
+// explainFollowing adds the parts that the linear models and the trend have in the answer that follows the latest rows.
+func (e *ensemble) explainFollowing(s *Scratch, all Reasons) {
+	e.explainLinear(s, &e.stack.shares, all)
 	if e.trend.Ready() {
 		all[0] = e.explainTrend(s, all[0])
 	}
-	if s.consulted && e.stack.networkShare() != 0 {
+}
+
+// explainSteady adds the parts of the steady blend's estimate. The part "level" corrects the others for the experts' mean answers.
+func (e *ensemble) explainSteady(s *Scratch, all Reasons) {
+	factors, unit := e.steady.Factors(), e.target.Raw.Mean
+	e.explainFollowing(s, all)
+	for i := range all[0] {
+		all[0][i].Value *= factors[steady.Following] / unit
+	}
+
+	var shares [experts]float64
+	for k, expert := range steadyMembers {
+		shares[expert] = factors[k] / unit
+	}
+	e.explainLinear(s, &shares, all)
+
+	if s.consulted {
 		e.explainNetwork(s, all)
 	}
-	return all, nil
+	addRest(all, "level", s.Scores, e.steady.Mean())
+}
+
+// addRest adds a last part, which makes all of them add up to the distance of the scores from a base.
+func addRest(all Reasons, name string, scores []float64, base float64) {
+	for place, rest := range scores {
+		for _, part := range all[place] {
+			rest -= part.Value
+		}
+		all[place] = append(all[place], evaluation.Feature{Key: name, Value: rest - base})
+	}
 }
 
 // explainNetwork adds the parts of the network. A column's part is how much the scores change without its inputs.
@@ -64,18 +106,10 @@ func (e *ensemble) explainNetwork(s *Scratch, all Reasons) {
 		s.pass.Set(&s.context, &f.inputs)
 	}
 	copy(s.Scores, whole)
-
-	// The last part makes all of them add up to the score.
-	for place, rest := range whole {
-		for _, part := range all[place] {
-			rest -= part.Value
-		}
-		all[place] = append(all[place], evaluation.Feature{Key: "network", Value: rest - e.target.Raw.Mean})
-	}
 }
 
-// explainLinear adds the parts of the features.
-func (e *ensemble) explainLinear(s *Scratch, all Reasons) {
+// explainLinear adds the parts of the features, given the share of each expert in the answer.
+func (e *ensemble) explainLinear(s *Scratch, ofExperts *[experts]float64, all Reasons) {
 	// places has the place plus 1 for the number of each label, and otherwise 0. A regression's weights have the number 1.
 	places := make([]int, max(len(e.labels.names), 2))
 	for place, label := range e.labels.order {
@@ -90,9 +124,9 @@ func (e *ensemble) explainLinear(s *Scratch, all Reasons) {
 		var shares [2]float64 // the factors of the current and the averaged weights in the answer
 		for which := range shares {
 			k := model*logarithm + which
-			shares[which] = e.stack.shares[k]
+			shares[which] = ofExperts[k]
 			if !s.consulted { // the linear model has stood in for the network
-				shares[which] += e.stack.shares[k+networked]
+				shares[which] += ofExperts[k+networked]
 			}
 			if e.regression && s.outputs[k] != 0 { // the features share what the expert adds to its answer for an empty row
 				shares[which] *= 2 * (e.value(k, s.outputs[k]) - e.value(k, 0)) / s.outputs[k]
@@ -123,7 +157,7 @@ func (e *ensemble) explainTrend(s *Scratch, parts []evaluation.Feature) []evalua
 		parts[i].Value *= 1 - share
 	}
 
-	rest := s.Scores[0] - (1-share)*s.stacked - share*e.target.Raw.Mean
+	rest := s.following - (1-share)*s.stacked - share*e.target.Raw.Mean
 	for i := range s.features.numbers {
 		n := &s.features.numbers[i]
 		slope, mean := e.trend.Line(n.shape.Hash)

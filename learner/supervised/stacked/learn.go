@@ -166,7 +166,7 @@ func (m *Model) LearnValue(row *rows.Row, s *Scratch, y float64) {
 	rank, bin := 0.0, 0
 	if t.Cuts() > 0 {
 		rank, bin = t.Place(y)
-		off := t.Score(y) - t.Raw.Score(s.Scores[0])
+		off := t.Score(y) - t.Raw.Score(s.following)
 		x.feedback.Loss = min(off*off, 2)
 		x.surprise = e.lossOf(s.ablest(), s, x.truth)
 	}
@@ -176,6 +176,7 @@ func (m *Model) LearnValue(row *rows.Row, s *Scratch, y float64) {
 		e.fitValue(&x)
 		e.solveStack(&x)
 	}
+	m.learnSteady(&x, s)
 
 	if t.Follow(y, x.priority, bin, x.feedback) == shape.Moved {
 		m.rehearsal.misfit = true

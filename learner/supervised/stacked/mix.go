@@ -10,6 +10,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked/history"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked/linear"
 	"github.com/jubatus/jubatus-go/learner/supervised/stacked/shape"
+	"github.com/jubatus/jubatus-go/learner/supervised/stacked/steady"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -25,6 +26,7 @@ type diff struct {
 	target  shape.Diff
 	stack   stackState
 	trend   trendExpert
+	steady  steady.State
 	linear  *linear.Diff
 	network *deep.Diff // nil if the model is only linear
 
@@ -52,8 +54,8 @@ func (x *diff) append(b []byte) []byte {
 		c := &x.columns[i]
 		b = c.shape.Append(c.extent.append(flat.Append(mpack.AppendRaw(mpack.AppendArrayHeader(b, 4), c.key), c.tally[:])))
 	}
-	// The trend is attached to a feature, where release 1.4.0 ignores it.
-	x.linear.Attach(constantHash, x.trend.encode())
+	// These are attached to a feature, where servers that lack them ignore them.
+	x.linear.Attach(constantHash, linear.Attachments{encodeSteady(&x.steady), x.trend.encode()})
 	b = x.linear.Append(flat.Append(x.target.Append(b), x.stack.numbers()))
 	if x.network == nil {
 		b = mpack.AppendNil(b)
@@ -79,7 +81,8 @@ func (o *Options) readDiff(r *mpack.Reader) (*diff, error) {
 	x.stack = readStack(d)
 	x.linear = linear.ReadDiff(d, models(o.Regression), len(x.labels.names))
 	if o.Regression && d.Err() == nil {
-		x.trend = decodeTrend(d, x.linear.Attachment(constantHash))
+		attached := x.linear.Attachments(constantHash)
+		x.steady, x.trend = decodeSteady(d, attached[0]), decodeTrend(d, attached[1])
 	}
 	if o.Linear {
 		d.Skip()
@@ -131,6 +134,7 @@ func (m *Model) Diff(b []byte) []byte {
 	if x.totals[rowsAt] > 0 {
 		x.target = e.target.Diff()
 		x.trend = e.trend
+		x.steady = e.steady.Diff()
 	}
 
 	for i := range e.catalog.columns {
@@ -198,6 +202,7 @@ func (m *Model) put(r *mpack.Reader, sole *shapes) (ok bool, err error) {
 	if result.totals[rowsAt] > 0 && !ahead {
 		e.stack.stackState = result.stack
 	}
+	e.steady.Put(&result.steady, included, ahead)
 	m.putPast(result, included, ahead)
 	numbers := m.admit(&result.labels)
 	// The weights of a single label are its odds against the next label, which servers must agree on first.
@@ -302,6 +307,7 @@ type fold struct {
 	columns map[string]int // the index of each key among the columns of the sum
 	linear  *linear.Fold
 	network deep.Fold
+	steady  steady.Fold
 
 	trendRows float64 // the rows of the diffs that have a trend
 
@@ -351,6 +357,7 @@ func (f *fold) add(r *mpack.Reader, more supplement) error {
 		f.trendRows += x.totals[rowsAt]
 		sum.trend.merge(&x.trend, x.totals[rowsAt]/f.trendRows)
 	}
+	f.steady.Add(&x.steady, x.totals[rowsAt])
 
 	sum.target.Add(x.target, true)
 	for _, c := range x.columns {
@@ -391,6 +398,7 @@ func (f *fold) addPast(x *diff) {
 // Append implements engine.Fold.
 func (f *fold) Append(b []byte) []byte {
 	f.sum.linear = f.linear.Result()
+	f.sum.steady = f.steady.Result()
 	if !f.options.Linear {
 		f.sum.network = f.network.Result()
 	}

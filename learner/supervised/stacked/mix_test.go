@@ -10,12 +10,16 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-func mix(servers []*learner) {
+func mix(servers []*learner) { mixAround(servers, func() {}) }
+
+// mixAround is a MIX that calls between after the diffs, and before the result arrives.
+func mixAround(servers []*learner, between func()) {
 	f := servers[0].NewFold().(*fold)
 	for _, l := range servers {
 		diff := mpack.NewReader(l.Diff(nil))
 		l.check(f.AddSupplemented(&diff, new(mpack.NewReader(l.AppendSupplement(nil)))))
 	}
+	between()
 	result, supplement := f.Append(nil), f.AppendSupplement(nil)
 	for _, l := range servers {
 		_, err := l.PutSupplemented(new(mpack.NewReader(result)), new(mpack.NewReader(supplement)))

@@ -161,8 +161,13 @@ func (m *Model) DeleteLabel(label []byte) bool {
 // come. A network that has not proved better than the linear model would only learn their noise.
 func (m *Model) Settle() {
 	e := &m.ensemble
-	if e.network != nil && e.stack.networkShare() > 0.5 {
-		e.network.Settle(new(e.context()))
+	if e.network == nil || e.stack.networkShare() <= 0.5 {
+		return
+	}
+
+	e.network.Settle(new(e.context()))
+	if e.isSteady() {
+		m.rehearsal.measureNetwork(e)
 	}
 }
 

@@ -23,8 +23,8 @@ type Diff struct {
 	records []byte
 	space   int // about how many numbers its cells take in a table; only known if it was read
 
-	starts   Starts // only known after SetStarts
-	lastName []byte // the name in the last record, if the diff was read
+	starts    Starts      // only known after SetStarts
+	lastNames Attachments // the names in the last two records, if the diff was read
 }
 
 // change is a decoded record, with reusable memory.
@@ -138,20 +138,30 @@ func (d *Diff) Append(b []byte) []byte {
 	return mpack.AppendRaw(flat.Append(mpack.AppendBool(mpack.AppendArrayHeader(b, 3), d.wide), d.hashes), d.records)
 }
 
-// Attach adds up to 65,535 bytes that release 1.4.0 ignores, if the diff has the feature with the given hash.
-// The bytes are stored as the name in a last record of that feature, which changes no weight.
-func (d *Diff) Attach(hash uint64, attachment []byte) {
-	if len(attachment) > 0 && slices.Contains(d.hashes, hash) {
-		d.push(hash, &change{name: attachment})
+// Attachments are two strings of up to 65,535 bytes that travel with a diff. Either may be empty.
+type Attachments [2][]byte
+
+// Attach adds attachments, if the diff has the feature with the given hash. They are stored as the names in further records
+// of that feature, which change no weight. The second is always in the last record, where a server that knows only one reads it.
+func (d *Diff) Attach(hash uint64, a Attachments) {
+	if len(a[0])+len(a[1]) == 0 || !slices.Contains(d.hashes, hash) {
+		return
 	}
+	if len(a[0]) > 0 {
+		d.push(hash, &change{name: a[0]})
+	}
+	d.push(hash, &change{name: a[1]})
 }
 
-// Attachment returns what Attach has added to a diff that was read, or nil.
-func (d *Diff) Attachment(hash uint64) []byte {
-	if last := len(d.hashes) - 1; last < 0 || d.hashes[last] != hash || slices.Index(d.hashes, hash) == last {
-		return nil
+// Attachments returns what Attach has added to a diff that was read.
+func (d *Diff) Attachments(hash uint64) (a Attachments) {
+	own := slices.Index(d.hashes, hash)
+	for i := range a {
+		if at := len(d.hashes) - len(a) + i; at > own && d.hashes[at] == hash {
+			a[i] = d.lastNames[i]
+		}
 	}
-	return d.lastName
+	return a
 }
 
 // Size returns about how many bytes Append appends.
@@ -165,13 +175,13 @@ func ReadDiff(d *mpack.Decoder, n, labels int) *Diff {
 	rest, valid := x.records, x.wide && n == 1 || !x.wide && labels <= 2
 	for i := 0; i < len(x.hashes) && valid; i++ {
 		rest, valid = x.next(rest, &c, labels)
+		x.lastNames = Attachments{x.lastNames[1], c.name}
 		if fitsDense(len(c.cells)-1, labels) {
 			x.space += 2 * (labels + denseStep - 1)
 		} else {
 			x.space += 3 * len(c.cells)
 		}
 	}
-	x.lastName = c.name
 	flat.Require(d, valid && len(rest) == 0)
 	return x
 }

@@ -110,6 +110,19 @@ func (t *Tracker) Plausible(x float64) float64 {
 	return min(max(x, low), high)
 }
 
+// Credible returns the largest target that is not taken for a mistake. If most targets are 0, the fences come from very few others,
+// and would exclude much of the sum.
+func (t *Tracker) Credible() float64 {
+	const sparse, bends = 16, 100
+	switch {
+	case t.used == 0:
+		return noFence
+	case t.Raw.Mean < t.bend/sparse:
+		return max(t.High, bends*t.bend)
+	}
+	return t.High
+}
+
 // Change is what a number has done to a shape.
 type Change uint8
 
