@@ -116,24 +116,6 @@ func TestIDsAreLeftOut(t *testing.T) {
 	}
 }
 
-func TestTotalsAreReported(t *testing.T) {
-	table := func(factor float64, offset int) string {
-		return repeat("x,cost", 300, func(i int) string { return fmt.Sprintf("%d,%g", i%10, factor*float64(i%10-offset)) })
-	}
-	folder(t, map[string]string{"learned.csv": table(100, 0), "doubled.csv": table(200, 0), "balanced.csv": table(100, 4)})
-
-	const report = "The estimates add up to"
-	for file, want := range map[string]string{"learned.csv": "", "doubled.csv": report + " 50 % of the sum", "balanced.csv": ""} {
-		tested, _ := learned(t, "learned.csv", "--label", "cost", "--type", "regression", "--test", file)
-		_, diag := predicted(t, "", "learned.jubatus", file)
-		for _, text := range []string{tested, diag} {
-			if !strings.Contains(text, want) || strings.Contains(text, report) != (want != "") {
-				t.Errorf("for %s, want %q in:\n%s", file, want, text)
-			}
-		}
-	}
-}
-
 func TestPredictListsTheBestLabels(t *testing.T) {
 	folder(t, map[string]string{
 		"sizes.csv": repeat("x,size", 300, func(i int) string { return fmt.Sprintf("%d,%s", i%30, []string{"S", "M", "L"}[i%30/10]) }),

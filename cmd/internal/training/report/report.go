@@ -49,8 +49,6 @@ type methodResult struct {
 	TestBase *score.Result `json:"test_baseline,omitempty"`
 	Error    string        `json:"error,omitempty"`
 
-	TotalShare *float64 `json:"total_share,omitempty"` // in the test; see score.Score.TotalShare
-
 	Labels []score.LabelResult `json:"labels,omitempty"`     // from the test, if there is one
 	Rare   *score.Rare         `json:"rare_label,omitempty"` // from the test, if there is one
 }
@@ -62,9 +60,6 @@ func resultOf(c *training.Candidate) methodResult {
 	if c.Tested != nil {
 		test, base := c.Tested.Results()
 		o.Test, o.TestBase = &test, &base
-		if share, deviates := c.Tested.TotalShare(); deviates {
-			o.TotalShare = &share
-		}
 	}
 	if c.Err != nil {
 		o.Error = c.Err.Error()

@@ -33,14 +33,9 @@ type Score struct {
 	baseline, baselineOff float64
 	constant              *examples.Truth // the baseline's constant answer, if it was taken from other rows
 
-	totals totals // only for a regression
-
 	curve []segment
 	span  int // rows in each point but the last
 }
-
-// totals are the sums of the estimates, of the targets, and of the targets' absolute values.
-type totals struct{ estimates, targets, sizes float64 }
 
 // answers counts the answers with a label, and the right ones of these.
 type answers struct{ all, right int }
@@ -87,9 +82,6 @@ func (s *Score) Add(x examples.Truth, a estimator.Answer) {
 			off = maxOff
 		}
 		s.Count(x, off*off, off)
-		s.totals.estimates += a.Value
-		s.totals.targets += x.Value
-		s.totals.sizes += math.Abs(x.Value)
 		return
 	}
 	given := s.answers[a.Label]
@@ -211,15 +203,6 @@ func (s *Score) BeatsBaseline() bool {
 	return model.Better(baseline)
 }
 
-// TotalShare returns the sum of a regression's estimates as a share of the sum of the targets, and whether these differ by
-// more than a twentieth. They do not count as different if the targets mostly cancel out, which makes any share likely.
-func (s *Score) TotalShare() (share float64, deviates bool) {
-	const tolerance = 0.05
-	share = s.totals.estimates / s.totals.targets
-	meaningful := math.Abs(s.totals.targets) > s.totals.sizes/2 && !math.IsInf(share, 0)
-	return share, meaningful && math.Abs(share-1) > tolerance
-}
-
 // latest returns the accuracy or the RMSE for about the last third of the rows.
 func (s *Score) latest() float64 {
 	sum, rows := 0.0, 0
@@ -311,9 +294,6 @@ func (s *Score) WriteMetrics(w io.Writer, learning bool) {
 	fmt.Fprintf(w, "%s: %s%s%s\n", name, Format(s.typ, model.Main), latest, compared(baseline.Main))
 	if s.typ != "classifier" {
 		fmt.Fprintf(w, "MAE: %s%s\n", Format(s.typ, model.mae), compared(baseline.mae))
-	}
-	if share, deviates := s.TotalShare(); deviates && !learning {
-		fmt.Fprintf(w, "The estimates add up to %.0f %% of the sum of the targets.\n", 100*share)
 	}
 }
 
