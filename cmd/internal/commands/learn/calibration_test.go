@@ -41,6 +41,9 @@ func TestRareLabel(t *testing.T) {
 		if got := numbersIn(t, stdout, `fraud is rare. Its average precision is (\S+) in .*\n\n +probability from`)[0]; got < 0.25 || got > 0.45 {
 			t.Errorf("with %q, the average precision is %v, want about a third", options, got)
 		}
+		if strings.Contains(stdout, "say little") {
+			t.Errorf("with %q, it denies that the amount helps:\n%s", options, stdout)
+		}
 	}
 	if stdout, _ := mustRun(t, "", "learn loans.csv --label granted"); strings.Contains(stdout, "is rare") {
 		t.Error(stdout)

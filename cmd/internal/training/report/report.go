@@ -229,7 +229,8 @@ func (p *Report) evaluate(w io.Writer, candidates []*training.Candidate) {
 	if best.Passes > 1 {
 		fmt.Fprintf(w, "Because there are few rows, the model has learned them %d times.\n", best.Passes)
 	}
-	if !counted.BeatsBaseline() && len(mismatches) == 0 {
+	isUseful := counted.BeatsBaseline() || best.Rare.BeatsChance()
+	if !isUseful && len(mismatches) == 0 {
 		fmt.Fprintf(w, "That is no better than %s: the other columns say little about %s.\n", counted.Constant(), display.Cut(p.Label, 40))
 	}
 	counted.WriteLabels(w)

@@ -47,6 +47,9 @@ func NewRare(label string, table calibration.Table) *Rare {
 	return &Rare{label, table.AveragePrecision(), table, table[0].Precision}
 }
 
+// BeatsChance reports whether the probabilities find the label clearly better than a random ranking. It is false for nil.
+func (r *Rare) BeatsChance() bool { return r != nil && r.AveragePrecision > 1.5*r.chance }
+
 // Write shows the average precision, and the highest thresholds that find a quarter, a half, three quarters and nine tenths of the
 // label's rows. which says what rows they are for.
 func (r *Rare) Write(w io.Writer, which string) {
