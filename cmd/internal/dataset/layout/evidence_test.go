@@ -112,3 +112,38 @@ func TestModelDecidesWhetherNumbersAreNames(t *testing.T) {
 		}
 	}
 }
+
+func TestOddNames(t *testing.T) {
+	for _, test := range []struct {
+		first, row string
+		want       bool
+	}{
+		{"staff,area,2023 sales", "DD,K,K", true},
+		{"town,2023 sales", "N,K", true},
+		{"pollster,538 Grade", "N,G", true},
+		{"rank,group1,length,strength", "I,G,D,DD", true},
+		{"price,size,100", "K,DD,DDD", true},
+		{"price,1,size", "K,B,DD", true},
+		{"kind,5,10,15,20", "G,DD,DD,DD,DD", true},
+		{"town,people,area,2024-01-31", "N,K,K,K", true},
+
+		{"12 items,5000", "D items,K", false},
+		{"5 kg,town", "D,N", false},
+		{"120 EUR,town", "K,N", false},
+		{"all,90000,70000", "N,DD,DD", false},
+		{"0,0,rare", "D.D,D.D,G", false},
+		{"group1,absent", "G,DD", false},
+		{"ann,absent,12", "N,DD,DD", false},
+		{"1,2,3,4,5", "K,K,K,K,K", false},
+	} {
+		for _, rows := range []int{20, 200} {
+			if got := hasHeader(t, test.first+"\n"+randomRows(test.row, rows)); got != test.want {
+				t.Errorf("whether %q is a header above %d rows is %v", test.first, rows, got)
+			}
+		}
+	}
+
+	if hasHeader(t, "staff,area,2023 sales\n"+randomRows("DD,K,K", 20), "column1", "column2", "column3") {
+		t.Error("a model that has learned the header as a row does not get its columns")
+	}
+}

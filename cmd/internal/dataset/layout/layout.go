@@ -41,7 +41,7 @@ type Hints struct {
 	// of a header.
 	Keys []string
 
-	strict bool // whether weighsAsHeader and namesLabel are ignored, whose evidence is weak
+	strict bool // whether weighsAsHeader, outweighsOddNames and namesLabel are ignored, whose evidence is weak
 }
 
 // Guess returns the layout of a table from its first records, most of which have width fields.
@@ -187,7 +187,7 @@ func isHeaderBelow(all []rowdata.Record, width int, h Hints) bool {
 		// A single value above a wider table is probably a title, so less evidence of a header is enough.
 		belowTitle := rowdata.CountFilled(all[0].Fields) == 1 && width > 1
 		namesAllColumns := namesNumbers(header, rows) && namesTexts(header, rows)
-		return namesAllColumns || belowTitle && isHeader(header, rows, Hints{})
+		return namesAllColumns || belowTitle && isHeader(header, rows, Hints{strict: h.strict})
 	})
 }
 
@@ -240,6 +240,12 @@ func isHeader(fields []string, rows []rowdata.Record, h Hints) bool {
 	if isProbableHeader(fields, rows, h) {
 		return true
 	}
+	mayWeigh := !h.strict && !knownByPosition(fields, h.Names)
+	return hasOnlyNames(fields, rows) || mayWeigh && outweighsOddNames(fields, rows)
+}
+
+// hasOnlyNames reports whether some field looks like a name, and none like a value.
+func hasOnlyNames(fields []string, rows []rowdata.Record) bool {
 	evidence, positions := len(rows) == 0, 0
 	for i, name := range fields {
 		if name = strings.TrimSpace(name); isMissing(name) {
