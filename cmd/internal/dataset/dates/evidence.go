@@ -24,6 +24,7 @@ type Evidence struct {
 	misfits     [cell.YearFirst + 1]int // for each order, how many dates are invalid in it
 	first, last uint64                  // the values of the dates' first and last fields, as bit sets
 	longYears   bool
+	undecided   map[[3]cell.DateField]bool // the different dates, as long as each is valid with its day and month swapped
 
 	swappable, unswappable int // the dates in ISO 8601 whose day could be a month, and the others
 
@@ -74,6 +75,7 @@ func (e *Evidence) Add(text string) {
 	for _, order := range misfits {
 		e.misfits[order]++
 	}
+	e.keepUndecided(&date)
 	e.first |= 1 << (date.Fields[0].Value % 64)
 	e.last |= 1 << (date.Fields[2].Value % 64)
 	e.longYears = e.longYears || date.Fields[2].Digits == 4
@@ -107,7 +109,7 @@ func (e *Evidence) Notation() cell.DateNotation {
 	case eitherEnd && areDays(e.last, e.first):
 		return cell.YearFirst
 	}
-	return cell.ISOOnly
+	return e.orderOfMonths(possible)
 }
 
 // possible returns the orders that the dates do not rule out.
@@ -153,6 +155,9 @@ func Notations(columns []*Evidence) []cell.DateNotation {
 	all := make([]cell.DateNotation, len(columns))
 	var proven []cell.DateNotation
 	for i, e := range columns {
+		if e.readsAlike() {
+			continue
+		}
 		all[i] = e.Notation()
 		if all[i] != cell.ISOOnly && e.NeedsOrder() && !slices.Contains(proven, all[i]) {
 			proven = append(proven, all[i])
@@ -162,6 +167,9 @@ func Notations(columns []*Evidence) []cell.DateNotation {
 	for i, e := range columns {
 		if len(proven) == 1 && e.NeedsOrder() && e.Allows(proven[0]) {
 			all[i] = cmp.Or(all[i], proven[0])
+		}
+		if e.readsAlike() {
+			all[i] = cmp.Or(all[i], e.Notation())
 		}
 	}
 	return all
