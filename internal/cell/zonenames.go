@@ -24,12 +24,17 @@ func offsetsByName(namesByOffset map[string]string) map[string]string {
 	return all
 }
 
-// zoneNames is the pattern of what can name a zone after a time: CST, Europe/Berlin, [Europe/Berlin] or (Moscow Standard Time).
-const zoneNames = `(?: ?\[?[A-Z][a-z]+/[\w/+-]+\]?| \((?:[A-Z]{3,4}|[A-Za-z ]+ Time)\)| [A-Z]{3,4})$`
+// unclearZones are the abbreviations of zones that have several meanings, or that few people use. Any other word in capitals
+// after a time is more likely the level of a log line, such as INFO, or a method, such as GET.
+const unclearZones = `ADT|AMT|AST|BST|CDT|CST|GST|IST|MSD|SST|AFT|AZT|BDT|BNT|BTT|CVT|ECT|FJT|FKT|GFT|GYT|KGT|MMT|MUT|MVT|NCT|PGT|PYT|` +
+	`RET|SBT|SCT|SRT|TJT|TLT|TMT|VUT|ALMT|AMST|AZOT|BRST|CHST|EDST|HADT|HAST|IRDT|IRKT|KRAT|MAGT|NOVT|OMST|PETT|PYST|SAMT|SLST|ULAT|VLAT|YAKT|YEKT`
+
+// fullZones is the pattern of the longer names of zones after a time: Europe/Berlin, [Europe/Berlin] or (Moscow Standard Time).
+const fullZones = ` ?\[?[A-Z][a-z]+/[\w/+-]+\]?| \([A-Za-z ]+ Time\)`
 
 var (
-	onlyZone  = regexp.MustCompile(`^` + zoneNames)
-	zonedTime = regexp.MustCompile(`^(.*\d:\d\d(?:[.,]\d+)?(?: [AP]M)?)` + zoneNames)
+	onlyZone  = regexp.MustCompile(`^(?:` + fullZones + `| \([A-Z]{3,4}\)| [A-Z]{3,4})$`)
+	zonedTime = regexp.MustCompile(`^(.*\d:\d\d(?:[.,]\d+)?(?: [AP]M)?)(?:` + fullZones + `| \([A-Z]{2,3}[TKZ]\)| (?:` + unclearZones + `))$`)
 )
 
 // HasUnknownZone reports whether a text is a time that cannot be read only because its zone does not show the offset.

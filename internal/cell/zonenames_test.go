@@ -14,6 +14,11 @@ func TestHasUnknownZone(t *testing.T) {
 		"2024-12-31 13:05:00 -0600 CST":     false,
 		"2024-12-31 13:05:00 (late)":        false,
 		"2024-12-31 13:05:00 ERROR":         false,
+		"2024-12-31 12:00 INFO":             false,
+		"2024-12-31 12:00:05 WARN":          false,
+		"2024-12-31 12:00:05 POST":          false,
+		"2024-12-31 12:00:05 (INFO)":        false,
+		"2024-12-31 12:00:05 (CST)":         true,
 		"Meet at 13:05 CST":                 false,
 	} {
 		if got := HasUnknownZone(text); got != want {
