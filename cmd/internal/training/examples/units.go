@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 
@@ -16,7 +17,8 @@ import (
 // sizes describes the different positive numbers of a column that have the same unit.
 type sizes struct {
 	span
-	example string
+	logarithms float64 // their sum
+	example    string
 }
 
 // with returns the sizes after adding a value. number is the numeric part of the value.
@@ -27,9 +29,16 @@ func (s sizes) with(value, number string) sizes {
 	}
 	if x > 0 {
 		s.add(x)
+		s.logarithms += math.Log(x)
 		s.example = max(s.example, value)
 	}
 	return s
+}
+
+// resemble reports whether two sets of numbers have about the same geometric mean, which a few mistakes hardly change.
+func (s sizes) resemble(other sizes) bool {
+	const factor = 2
+	return math.Abs(s.logarithms/float64(s.n)-other.logarithms/float64(other.n)) < math.Log(factor)
 }
 
 // likePercentagePoints reports whether numbers up to a maximum are more likely percentages without their sign than fractions.
@@ -45,6 +54,13 @@ func isMultiplied(unit string, own sizes, otherUnit string, other sizes) bool {
 	return slices.Contains(multipliers, unit) && sameQuantity && !alike
 }
 
+// lackOnlyTheUnit reports whether plain numbers are on the scale of those with a unit, as the altitude 995 is beside 950m.
+// Thousands and millions take turns at 1,000, so a multiplier can only be a unit if both kinds of numbers go beyond that.
+func lackOnlyTheUnit(unit string, own, plain sizes) bool {
+	couldBeUnit := !slices.Contains(multipliers, unit) || min(own.high, plain.high) > 1000
+	return couldBeUnit && own.resemble(plain)
+}
+
 // otherScale returns a value that is not on the scale of the column's unit, although it has no unit or only a multiplier, or "".
 func (s *stats) otherScale() string {
 	const fewest = 3 // fewer different values could be typos
@@ -55,9 +71,13 @@ func (s *stats) otherScale() string {
 
 	for _, otherUnit := range slices.Sorted(maps.Keys(s.sizes)) {
 		other := s.sizes[otherUnit]
-		multiplied := isMultiplied(unit, own, otherUnit, other)
-		farApart := otherUnit == "" && min(own.n, other.n) >= fewest && max(own.high, other.high) > 20*min(own.high, other.high)
-		if otherUnit != unit && other.n > 0 && (multiplied || farApart) {
+		comparable := otherUnit == "" && min(own.n, other.n) >= fewest
+		if otherUnit == unit || other.n == 0 || comparable && lackOnlyTheUnit(unit, own, other) {
+			continue
+		}
+
+		farApart := comparable && max(own.high, other.high) > 20*min(own.high, other.high)
+		if farApart || isMultiplied(unit, own, otherUnit, other) {
 			return other.example
 		}
 	}
@@ -149,7 +169,7 @@ func (s *scale) add(v *dataset.Value) string {
 	own := s.byUnit[unit].with(strings.Clone(v.Text), number)
 	s.byUnit[unit] = own
 
-	s.byUnit[""] = sizes{s.plain, display.Number(s.plain.high)}
+	s.byUnit[""] = sizes{span: s.plain, example: display.Number(s.plain.high)}
 	for _, otherUnit := range slices.Sorted(maps.Keys(s.byUnit)) {
 		if other := s.byUnit[otherUnit]; otherUnit != unit && other.n > 0 && isMultiplied(unit, own, otherUnit, other) {
 			return other.example
