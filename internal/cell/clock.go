@@ -22,3 +22,18 @@ func clockSeconds(text string) (float64, bool) {
 	hours, _, valid := s.halfOfDay(hour.Value)
 	return 3600*float64(hours) + past.Seconds(), ok && valid && s.rest == ""
 }
+
+// playingSeconds returns the seconds of a duration that leaves out its hours if it has none, as 3:09 does beside 1:02:03.
+func playingSeconds(text string) (float64, bool) {
+	if strings.Count(text, ":") != 1 {
+		return clockSeconds(text)
+	}
+
+	s := dateScanner{text}
+	minutes := s.number()
+	if minutes.Digits == 0 || len(s.rest) < len(":00") || !isDigit(text[len(text)-1]) {
+		return 0, false
+	}
+	seconds, ok := clockSeconds("0:00" + s.rest)
+	return 60*float64(minutes.Value) + seconds, ok && s.rest[0] == ':'
+}

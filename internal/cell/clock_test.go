@@ -13,3 +13,14 @@ func TestClock(t *testing.T) {
 		}
 	}
 }
+
+func TestMinutes(t *testing.T) {
+	for text, want := range map[string]float64{
+		"3:09": 189, "03:09": 189, "75:30": 4530, "0:07.5": 7.5, "1:02:03": 3723,
+		"3:9": 0, "3:60": 0, "3:09 AM": 0, "3.09": 0, "3.0:09": 0, ":09": 0, "3:": 0, "": 0,
+	} {
+		if got, ok := Minutes.Parse(text); ok != (want != 0) || ok && got != want {
+			t.Errorf("%q is %v, %t; want %v", text, got, ok, want)
+		}
+	}
+}

@@ -16,9 +16,10 @@ const (
 	Comma                   // 1234,5 or 1.234,5
 	Grouped                 // 1,234.5
 	Clock                   // 14:30 or 14:30:05, in seconds
+	Minutes                 // 3:09 or 1:02:03, in seconds
 )
 
-var notationNames = [...]string{"1234.5", "1.234,5", "1,234.5", "h:mm:ss"}
+var notationNames = [...]string{"1234.5", "1.234,5", "1,234.5", "h:mm:ss", "m:ss"}
 
 // String returns the notation's name in configurations. The name is a sample value in that notation.
 func (n Notation) String() string { return notationNames[n] }
@@ -28,6 +29,9 @@ func NotationNamed(name string) (Notation, bool) {
 	i := slices.Index(notationNames[:], name)
 	return Notation(max(i, 0)), i >= 0
 }
+
+// HasColons reports whether the notation is one of times of day or durations.
+func (n Notation) HasColons() bool { return n == Clock || n == Minutes }
 
 // Parse returns the finite number that a text stands for in exactly this notation.
 func (n Notation) Parse(text string) (float64, bool) {
@@ -48,6 +52,8 @@ func (n Notation) Parse(text string) (float64, bool) {
 		return decimal(whole + "." + fraction)
 	case Clock:
 		return clockSeconds(text)
+	case Minutes:
+		return playingSeconds(text)
 	default:
 		return decimal(text)
 	}

@@ -82,12 +82,19 @@ func TestInferredDeclarations(t *testing.T) {
 
 		{"x", clock, labeled, "number, notation: h:mm:ss"},
 		{"x", clock, anomalies, ignored},
+		{"x", played(23), labeled, "number, notation: m:ss"},
+		{"x", played(59), labeled, "number, notation: m:ss"},
+		{"x", withSeconds(8, 12), labeled, "number, notation: h:mm:ss"},
+		{"x", withSeconds(0, 3), labeled, "number, notation: h:mm:ss"},
+		{"x", func(i int) string { return played(12)(i) + " PM" }, labeled, "number, notation: h:mm:ss"},
 		{"x", func(i int) string { return fmt.Sprint(8+i%3, ":30") }, labeled, "category"},
 
 		{"x", func(i int) string { return fmt.Sprint(i*7%100, "%") }, labeled, number},
 		{"x", func(i int) string { return fmt.Sprint(i*7%100, []string{"%", ""}[i%2]) }, labeled, "number, unit: %"},
 		{"x", func(i int) string { return fmt.Sprint(i*70, "%") }, labeled, "number, unit: %"},
 		{"x", func(i int) string { return fmt.Sprint(270+i*7%60, []string{"K", ""}[i%2]) }, labeled, "number, unit: K"},
+		{"x", altitudes("m"), labeled, "number, unit: m"},
+		{"x", altitudes("M"), labeled, "number, unit: M"},
 		{"x", func(i int) string { return fmt.Sprint(1+i*7%60, []string{" kg", ""}[i%2]) }, labeled, "number, unit: kg"},
 	} {
 		folder(t, map[string]string{"t.csv": repeat(test.name+",z,y", 60, func(i int) string { return fmt.Sprint(test.value(i), ",", i%7, ",", i%13, ".5") })})
@@ -95,6 +102,36 @@ func TestInferredDeclarations(t *testing.T) {
 		if got := declarationOf(t, test.name); got != test.want {
 			t.Errorf("%s with %s, %s: %s, want %s", test.name, test.value(1), test.model, got, test.want)
 		}
+	}
+}
+
+// played returns durations of up to some minutes as players show them, of which every tenth is longer than an hour.
+func played(minutes int) func(int) string {
+	return func(i int) string {
+		if i%10 == 0 {
+			return fmt.Sprintf("1:%02d:03", i%60)
+		}
+		return fmt.Sprintf("%d:%02d", 1+i*7%minutes, i%60)
+	}
+}
+
+// withSeconds returns times in some hours from the first on, of which every fifth has seconds.
+func withSeconds(first, hours int) func(int) string {
+	return func(i int) string {
+		if i%5 == 0 {
+			return fmt.Sprintf("%d:%02d:03", first+i%hours, i%60)
+		}
+		return fmt.Sprintf("%d:%02d", first+i%hours, i%60)
+	}
+}
+
+// altitudes returns numbers of which every second has a unit. One of the others lacks its decimal point.
+func altitudes(unit string) func(int) string {
+	return func(i int) string {
+		if i == 31 {
+			return "190164"
+		}
+		return fmt.Sprint(400+i*31, []string{unit, ""}[i%2])
 	}
 }
 
@@ -107,6 +144,7 @@ func TestSpellingsOfOneNumber(t *testing.T) {
 		plain           float64
 		onlyFromPredict bool
 	}{
+		{learned: func(i int) string { return strings.TrimPrefix(fmt.Sprintf("%d:%02d:30", i/70, i%70*6/7), "0:") }, asked: "55:09", plain: 3309},
 		{learned: percent, asked: "64%", plain: 0.64},
 		{learned: percent, options: "--config percent.json", asked: "64%", plain: 64},
 		{learned: func(i int) string { return fmt.Sprint(float64(i) / 100) }, asked: "64 %", plain: 0.64},

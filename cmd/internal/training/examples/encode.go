@@ -206,7 +206,7 @@ func (c *Column) value(v *dataset.Value, exact bool) (e entry, ok bool) {
 		return entry{text: display.Number(v.Number)}, true
 	case v.Kind == dataset.Number:
 		return entry{number: v.Number, isNumber: true}, true
-	case c.Use == AsNumber && (v.Kind != dataset.Text || c.forced || c.spelling.Notation == cell.Clock):
+	case c.Use == AsNumber && (v.Kind != dataset.Text || c.forced || c.spelling.Notation.HasColons()):
 		x, ok := c.spelling.Number([]byte(v.Text))
 		if ok && exact && math.Abs(x) >= cell.MaxExact && strings.Trim(v.Text, "-0123456789") == "" {
 			break

@@ -53,7 +53,7 @@ func ForTraining(t *table.Table, k *Knowledge, want Choices) (c *Converter, err 
 		k.continueWith(s, t.Separator())
 	}
 	k.adoptDates(s, t.Separator())
-	if err := cmp.Or(s.checkDates(t, want), s.checkMarks()); err != nil {
+	if err := cmp.Or(s.checkDates(t, want), s.checkMarks(), s.checkClocks()); err != nil {
 		return nil, fmt.Errorf("%s: %w", t.Name, err)
 	}
 	if k.Examples() > 0 {
@@ -81,7 +81,7 @@ func ForPrediction(t *table.Table, k *Knowledge, want Choices) (*Converter, []st
 	if err != nil {
 		return nil, nil, fmt.Errorf("%s: %w", t.Name, t.Explain(err))
 	}
-	if err := cmp.Or(s.checkDates(t, want), s.checkMarks()); err != nil {
+	if err := cmp.Or(s.checkDates(t, want), s.checkMarks(), s.checkClocks()); err != nil {
 		return nil, nil, fmt.Errorf("%s: %w", t.Name, err)
 	}
 

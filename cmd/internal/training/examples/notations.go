@@ -42,6 +42,8 @@ func FindNotations(t *table.Table) Notations {
 			n.OtherZones[c.Name] = c.otherZone.String()
 		case c.Use == AsNumber && own.otherScale() != "":
 			n.Ambiguous[c.Name] = own.sizes[own.spelling.Unit].example
+		case c.Use == AsNumber && own.unclearClock != "":
+			n.Ambiguous[c.Name] = own.unclearClock
 		case c.Use != AsTime && (own.dates.unproven || cell.HasUnknownZone(own.example)):
 			n.Ambiguous[c.Name] = cmp.Or(own.dates.Example, own.example)
 		}

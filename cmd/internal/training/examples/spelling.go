@@ -122,16 +122,10 @@ func spellForDeclarations(all []stats, label int, typ string) {
 		if i != label && s.spelling.Unit == "%" && !likePoints && len(all) <= manyColumns {
 			s.spelling.Unit = ""
 		}
-		if i != label && typ != "anomaly" && s.hasClocks() {
-			s.spelling = cell.Spelling{Notation: cell.Clock}
+		if i != label && typ != "anomaly" {
+			s.spellClocks()
 		}
 	}
-}
-
-// hasClocks reports whether a column has times of day or durations, too many different ones for categories.
-func (s *stats) hasClocks() bool {
-	varied := len(s.seen) > fewValues || len(s.seen) >= fewCodes && 2*len(s.seen) > s.present
-	return varied && s.mostly(s.clocks)
 }
 
 // reread returns how to read a learned column in another file, which may have another decimal mark. If that file
@@ -141,8 +135,8 @@ func (s *stats) reread(learned cell.Spelling, separator byte) cell.Spelling {
 
 	_, readable := learned.Notation.Parse(s.either)
 	switch undecided := !s.decided && s.either != ""; {
-	case learned.Notation == cell.Clock:
-		s.ambiguous = ""
+	case learned.Notation.HasColons():
+		s.ambiguous, s.unclearClock = "", ""
 	case s.decided, undecided && !readable:
 		learned.Notation = s.spelling.Notation
 	case undecided && separator == ',' && learned.Notation == cell.Comma:

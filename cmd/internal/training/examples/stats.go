@@ -39,6 +39,8 @@ type stats struct {
 	categorical   bool // whether the file declares the column as categorical
 	guessing      bool // whether the model accepts guessed kinds and weights
 
+	unclearClock string // a value such as 1:30, if the column does not show whether that begins with hours or minutes
+
 	spelling  cell.Spelling
 	wide      bool             // whether a value has full-width digits or signs
 	narrows   bool             // whether full-width characters are read like their ASCII forms
@@ -299,7 +301,7 @@ func (s *stats) number(text string) (float64, bool) {
 	if s.narrows {
 		text = cell.Narrow(text)
 	}
-	if isCode(text) && s.spelling.Notation != cell.Clock || !cell.HasDigit(text) {
+	if isCode(text) && !s.spelling.Notation.HasColons() || !cell.HasDigit(text) {
 		return 0, false
 	}
 	return s.spelling.Number([]byte(text))
@@ -312,7 +314,7 @@ func separates(r rune) bool { return r == ' ' || r >= 0x0e00 }
 // addNumber counts a value if it is a number. gap is the distance of its row from the one before.
 func (s *stats) addNumber(v *dataset.Value, gap int) {
 	x, ok := v.Number, v.Kind == dataset.Number
-	isClock := !ok && s.spelling.Notation == cell.Clock // every format stores times of day as strings
+	isClock := !ok && s.spelling.Notation.HasColons() // every format stores times of day as strings
 	if v.Kind == dataset.Unknown || v.Kind == dataset.String || isClock {
 		x, ok = s.number(v.Text)
 	}

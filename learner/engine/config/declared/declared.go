@@ -54,8 +54,10 @@ func Read(key string, v *config.Value) (Column, error) {
 		return invalid("the kind of the column %.100q must be one of %q", cell.Declarable)
 	}
 	if noted && !c.setNotation(notation) {
-		return invalid("the column %.100q cannot have the notation %.100q: columns of numbers have %q, %q, %q or %q, and those of times %q, %q, %q, %q or %q",
-			notation, cell.Point, cell.Comma, cell.Grouped, cell.Clock, cell.DayFirst, cell.MonthFirst, cell.YearFirst, cell.Excel, cell.Period)
+		return invalid("the column %.100q cannot have the notation %.100q: columns of numbers have %q, %q, %q, %q or %q, "+
+			"and those of times %q, %q, %q, %q or %q",
+			notation, cell.Point, cell.Comma, cell.Grouped, cell.Clock, cell.Minutes,
+			cell.DayFirst, cell.MonthFirst, cell.YearFirst, cell.Excel, cell.Period)
 	}
 	if c.Unit != "" && !c.numeric() {
 		return invalid("the column %.100q cannot have a unit: only columns of numbers have one")
