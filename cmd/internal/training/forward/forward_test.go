@@ -90,8 +90,8 @@ func TestLatestRows(t *testing.T) {
 		{900, 300, 600, 300},    // the last of three years
 		{1000, 475, 800, 200},   // the last time has too few rows
 		{1000, 500, 800, 200},   // half the table would be too much
-		{9000, 1, 4800, 1800},   // a third of the earlier rows come later
-		{50000, 1, 26667, 5000}, // a sample
+		{9000, 1, 3600, 1800},   // half of the earlier rows come later
+		{50000, 1, 20000, 5000}, // a sample
 	} {
 		times := make([]float64, test.rows)
 		for i := range times {

@@ -101,7 +101,7 @@ func LatestRows(times []float64, o Options) Plan {
 // all rows, and the test needs each of them.
 func keptBack(earlier, later int) int {
 	const smallTable = 2000
-	return max(min(earlier/3, later*4/3, earlier-smallTable), 0)
+	return max(min(earlier/2, 2*later, earlier-smallTable), 0)
 }
 
 // tested returns the number of rows in a share. Unless that is 0, both the test and the rest get a row.
