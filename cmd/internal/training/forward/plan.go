@@ -73,7 +73,7 @@ func LatestRows(times []float64, o Options) Plan {
 	}
 	all := order
 	if o.Labels != nil {
-		order = order[:len(order)-earlyRows(order, times, o.Labels)] // the model notices them best if they come last
+		order = order[:len(order)-earlyRows(order, times, o.Labels)]
 	}
 
 	cut := cutBetweenTimes(order, times, len(order)-tested(len(order), o.Share))
@@ -92,6 +92,10 @@ func LatestRows(times []float64, o Options) Plan {
 		shuffle(order[:cut])
 		p.Before -= keptBack(cut, later)
 		shuffle(order[p.Before:])
+
+		// The model notices early labels best in one run, after most other rows. The last ones restore the shares of the labels.
+		at := len(order) - later/2
+		p.Learned = slices.Concat(order[:at], all[len(order):], order[at:])
 	}
 	return p
 }

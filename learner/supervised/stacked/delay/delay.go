@@ -87,6 +87,9 @@ func (d *Detector) Add(row Row) Verdict {
 	d.count(group, row.Time)
 
 	verdict := d.judgeBlock(group, row.Inferred)
+	if verdict == Equal && d.tail.verdicts > 0 { // older examples prove nothing while the early ones are still the latest
+		verdict = Open
+	}
 	if row.Call.left > 0 { // the rest of a shuffled call may fill the tail
 		return verdict
 	}

@@ -269,3 +269,35 @@ func TestResumedDetectorForgetsAWrongAssumption(t *testing.T) {
 		t.Errorf("it is noticed after %d rows", first)
 	}
 }
+
+func TestOlderExamplesDoNotEndATail(t *testing.T) {
+	for seed := range uint64(10) {
+		followTailByOlderExamples(t, rand.New(rand.NewPCG(seed, 1)))
+	}
+}
+
+func followTailByOlderExamples(t *testing.T, random *rand.Rand) {
+	var d Detector
+	var call Call
+	add := func(time float64, class int) Verdict {
+		call.Count(0)
+		return d.Add(Row{Time: time, Class: class, Call: call})
+	}
+	older := func() Verdict { return add(1e6*random.Float64(), random.IntN(5)/4) }
+
+	for range 2000 {
+		older()
+	}
+	verdict := Open
+	for i := range 100 {
+		verdict = add(1e6+2500*float64(i+1), 1)
+	}
+	if verdict != Unequal {
+		t.Fatalf("the tail gets the verdict %v", verdict)
+	}
+	for range 5000 {
+		if older() == Equal {
+			t.Fatal("the delays count as equal, although the slow label has not caught up")
+		}
+	}
+}
