@@ -37,3 +37,13 @@ func earlyRows(order []int, times []float64, labels []string) int {
 	}
 	return 0
 }
+
+// insertEarly inserts the rows with early labels among the shuffled others. The model notices them best in one run, when it
+// has learned most other rows, including the newest one. The remaining rows then restore the shares of the labels.
+func insertEarly(order []int, at int, early []int, newest int) []int {
+	if i := slices.Index(order, newest); i >= at {
+		order[i], order[at] = order[at], order[i]
+		at++
+	}
+	return slices.Concat(order[:at], early, order[at:])
+}

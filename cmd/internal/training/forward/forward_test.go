@@ -166,3 +166,9 @@ func TestLabelsThatHaveChangedAreTested(t *testing.T) {
 		}
 	}
 }
+
+func TestEarlyLabelsFollowTheNewestOtherRow(t *testing.T) {
+	if got := fmt.Sprint(insertEarly([]int{2, 0, 1, 3, 4}, 2, []int{5, 6}, 4)); got != "[2 0 4 5 6 3 1]" {
+		t.Errorf("the order is %s", got)
+	}
+}

@@ -89,13 +89,13 @@ func LatestRows(times []float64, o Options) Plan {
 		p.Reach = times[p.Tested[len(p.Tested)/2]] - times[order[cut-1]]
 	}
 	if o.Shuffle {
+		newest := order[len(order)-1]
 		shuffle(order[:cut])
 		p.Before -= keptBack(cut, later)
 		shuffle(order[p.Before:])
-
-		// The model notices early labels best in one run, after most other rows. The last ones restore the shares of the labels.
-		at := len(order) - later/2
-		p.Learned = slices.Concat(order[:at], all[len(order):], order[at:])
+		if early := all[len(order):]; len(early) > 0 {
+			p.Learned = insertEarly(order, len(order)-later/2, early, newest)
+		}
 	}
 	return p
 }

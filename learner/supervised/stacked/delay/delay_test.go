@@ -288,7 +288,7 @@ func followTailByOlderExamples(t *testing.T, random *rand.Rand) {
 	for range 2000 {
 		older()
 	}
-	verdict := Open
+	verdict := add(1e6, 0) // the last example with the slow label
 	for i := range 100 {
 		verdict = add(1e6+2500*float64(i+1), 1)
 	}
