@@ -301,3 +301,27 @@ func TestThirdEditionWithUnlearner(t *testing.T) {
 		t.Errorf("the scores are %v", scores)
 	}
 }
+
+// Without numbers, a regression has no trend, but it still stores and mixes its steady blend.
+func TestSteadyBlendIsStoredAndMixed(t *testing.T) {
+	learning, idle, loaded := node(t, "regression", thirdLinear), node(t, "regression", thirdLinear), node(t, "regression", thirdLinear)
+	r, sum := rand.New(rand.NewPCG(1, 1)), 0.0
+	d := new(data.Datum)
+	d.AddString("area", "north")
+	const rows = 1000
+	for range rows {
+		claim := math.Floor(r.Float64()+0.05) * math.Exp(7+1.5*r.NormFloat64())
+		sum += claim
+		learning.must(t, "train", array(array(mpack.AppendFloat64(nil, claim), d.Append(nil))))
+	}
+
+	goldentest.Load(t, loaded, learning.Pack(nil), engine.FromFile)
+	mixLate(t, []running{learning, idle}, -1, func() {})
+	for name, n := range map[string]running{"learning": learning, "idle": idle, "loaded": loaded} {
+		answer := mpack.Decode(new(mpack.NewReader(n.must(t, "estimate", array(d.Append(nil))))))
+		answer.ArrayOf(1)
+		if got := answer.Float64(); math.Abs(got*rows/sum-1) > 0.03 {
+			t.Errorf("the %s server estimates %v, want %v", name, got, sum/rows)
+		}
+	}
+}

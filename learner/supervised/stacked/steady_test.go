@@ -166,6 +166,9 @@ func TestWeightedEstimatesAddUp(t *testing.T) {
 		weights += weight
 	}
 	l.wantMeanEstimate(policies(0, 0.3), sum/weights)
+	if !l.ensemble.isSteady() {
+		t.Error("the steady blend does not answer")
+	}
 }
 
 func TestAWrongTargetHardlyChangesTheSum(t *testing.T) {
