@@ -55,7 +55,8 @@ func (t *calibrationTest) add(x *examples.Example, a estimator.Answer) {
 			answer.weight = weight
 		}
 	}
-	if t.answers = append(t.answers, answer); len(t.answers) == maxTestAnswers {
+	t.answers = append(t.answers, answer)
+	if len(t.answers) > maxTestAnswers {
 		t.answers = slices.DeleteFunc(t.answers, func(testAnswer) bool { return t.random.IntN(2) == 0 })
 		t.keeps /= 2
 	}

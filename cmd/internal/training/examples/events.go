@@ -53,9 +53,10 @@ func (c *Converter) events() (e events, found bool) {
 func (c *Converter) clock(i int) forward.Clock {
 	column, own := &c.Columns[i], &c.stats[i]
 	clock := forward.Clock{Key: column.Name, Spelling: column.spelling}
+	looksLikeTimes := own.isTime() || own.hasDates() || c.hasUnixTimes(i)
 	switch {
 	case i == c.Label || column.Use == asWeight || c.Format().Sparse():
-	case column.Use == AsTime || own.isTime() || own.hasDates() || c.hasUnixTimes(i):
+	case column.Use == AsTime || looksLikeTimes:
 		clock.Unit = forward.Dates
 		clock.Spelling.Dates = cmp.Or(column.spelling.Dates, own.dates.notation)
 	case own.isNumber():

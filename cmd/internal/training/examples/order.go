@@ -60,8 +60,8 @@ func (c *Converter) Arrange(a Arrangement) (o Order, tests *Converter, err error
 
 // planByTime plans a test with the latest rows, if they have the times of events.
 func (c *Converter) planByTime(a Arrangement, o *Order) (plan forward.Plan, dated bool) {
-	wanted := a.Forward || a.History || a.Shuffle || a.Share > 0
-	if !wanted {
+	isTested := a.Forward || a.Share > 0
+	if !isTested && !a.History && !a.Shuffle {
 		return plan, false
 	}
 	events, dated := c.events()

@@ -70,17 +70,19 @@ func (c Column) judge() (evidence int, middle float64) {
 	middle = sample[len(sample)/2]
 	span := sample[len(sample)*19/20] - sample[len(sample)/20]
 	distinct := len(slices.Compact(sample))
-	sorted, grouped := direction(spaced(times, 100), 0.98) != 0, direction(times, 0.75) != 0
+	sorted := direction(spaced(times, 100), 0.98) != 0
+	grouped := direction(times, 0.75) != 0
+	ordered := sorted || grouped
 
 	switch {
 	case distinct < fewestTimes:
 	case c.Chosen:
 		evidence = chosenDates
-	case c.Unit == Dates && (sorted || grouped):
+	case c.Unit == Dates && ordered:
 		evidence = orderedDates
 	case c.Unit == Dates && span <= longestSpan && !attributeName.MatchString(c.Key):
 		evidence = plausibleDates
-	case c.Unit == Years && (sorted || grouped):
+	case c.Unit == Years && ordered:
 		evidence = orderedYears
 	case c.Unit == Periods && countsOn(distinct, sorted, grouped):
 		evidence = orderedNumbers
@@ -92,7 +94,10 @@ func (c Column) judge() (evidence int, middle float64) {
 // start again, which looks like a file that is grouped by shop.
 func countsOn(distinct int, sorted, grouped bool) bool {
 	const fewestPeriods, longestCycle = 10, 60
-	return sorted && distinct >= fewestPeriods || grouped && distinct > longestCycle
+	if sorted {
+		return distinct >= fewestPeriods
+	}
+	return grouped && distinct > longestCycle
 }
 
 // Rises reports whether the rows are in the order of the column, apart from a little disorder between neighbors.
