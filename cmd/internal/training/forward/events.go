@@ -56,6 +56,7 @@ func Events(columns []Column, ids [][]string) int {
 func (c Column) judge() (evidence int, middle float64) {
 	const (
 		fewestTimes = 3
+		firstYear   = 1000 // smaller numbers, as those of the seasons of a year, count as periods
 		year        = 365.25 * 24 * 3600
 		longestSpan = 15 * year // dates of birth under any name span more
 	)
@@ -75,16 +76,16 @@ func (c Column) judge() (evidence int, middle float64) {
 	ordered := sorted || grouped
 
 	switch {
-	case distinct < fewestTimes:
+	case distinct < fewestTimes || c.Unit == NoUnit:
 	case c.Chosen:
 		evidence = chosenDates
 	case c.Unit == Dates && ordered:
 		evidence = orderedDates
 	case c.Unit == Dates && span <= longestSpan && !attributeName.MatchString(c.Key):
 		evidence = plausibleDates
-	case c.Unit == Years && ordered:
+	case c.Unit == Years && ordered && middle >= firstYear:
 		evidence = orderedYears
-	case c.Unit == Periods && countsOn(distinct, sorted, grouped):
+	case c.Unit != Dates && countsOn(distinct, sorted, grouped):
 		evidence = orderedNumbers
 	}
 	return evidence, middle

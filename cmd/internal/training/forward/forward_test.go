@@ -55,6 +55,7 @@ func TestEvents(t *testing.T) {
 		{"", []Column{column("a", func(i int) int { return i / 300 })}},
 		{"#year", []Column{column("#day", func(i int) int { return 3000 + i }), column("#year", func(i int) int { return 2000 + i%20 })}},
 		{"", []Column{column("#Year_Built", within(100))}},
+		{"", []Column{column("#season", func(i int) int { return i / 50 % 4 })}},
 		{"#pan_day", []Column{column("#pan_day", func(i int) int { return i / 20 })}},
 		{"#week", []Column{column("#week", func(i int) int { return i % 150 })}},
 		{"", []Column{column("#month", func(i int) int { return i % 12 })}},
