@@ -37,6 +37,10 @@ func ParseTimeOffset(text []byte) (t time.Time, hasOffset, ok bool) {
 	if len(text) < date || len(text) > longest || text[4] != '-' || text[7] != '-' {
 		return time.Time{}, false, false
 	}
+	if t, ok := parseComplete(text); ok {
+		return t, false, true
+	}
+
 	s := string(text)
 	if len(s) > date && strings.ContainsRune(" Tt", rune(s[date])) {
 		s = s[:date] + "T" + strings.Replace(strings.Replace(s[date+1:], " UTC", "Z", 1), " ", "", 1)
@@ -47,6 +51,23 @@ func ParseTimeOffset(text []byte) (t time.Time, hasOffset, ok bool) {
 		}
 	}
 	return time.Time{}, false, false
+}
+
+// parseComplete reads a date, or a time with seconds and without a zone. It completes the text as in RFC 3339, for which the
+// package time has a parser that is several times as fast as that for layouts.
+func parseComplete(text []byte) (t time.Time, ok bool) {
+	const separator = len(time.DateOnly)
+	isDate := len(text) == len(time.DateOnly)
+	isTime := len(text) == len(time.DateTime) && (text[separator] == ' ' || text[separator] == 'T')
+	if !isDate && !isTime {
+		return t, false
+	}
+
+	complete := []byte("0000-00-00T00:00:00Z")
+	copy(complete, text)
+	complete[separator] = 'T'
+	err := t.UnmarshalText(complete)
+	return t, err == nil
 }
 
 // UnixTime returns the time of a number in a column of times: seconds since 1970 up to the year
