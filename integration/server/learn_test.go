@@ -113,7 +113,7 @@ func TestLearnOnServers(t *testing.T) {
 	path := harness.WriteFile(t, "iris.csv", string(docs.Iris))
 	s := harness.Serve(t, "jubaclassifier", `{"method": "adaptive"}`)
 	l := learnFile(t, path, "--label", "species", "--server", s.Addr, "--test", "30%")
-	if r := l.Results[0]; r.Test.Accuracy < 0.9 || r.Learned.Examples != 105 {
+	if r := l.Results[0]; r.Test.Accuracy < 0.9 || r.Test.Examples != 45 || r.Learned.Examples != 150 {
 		t.Errorf("%+v", l)
 	}
 	if labels := s.Command(t, "get_labels").(map[string]any); len(labels) != 3 {
