@@ -88,7 +88,8 @@ func (r *rehearsal) measureNetwork(e *ensemble) {
 // steadyMarker begins the steady blend of a stored model.
 const steadyMarker = "jubatus steady"
 
-// PackSteady appends [marker, blend], unless the steady blend is empty. It must follow all that earlier releases read.
+// PackSteady appends [marker, blend], unless the steady blend is empty. It must come last, where a server of 1.10.0
+// ignores it when it fetches the model during a rolling upgrade.
 func (m *Model) PackSteady(b []byte) []byte {
 	blend := &m.ensemble.steady.State
 	if blend.Empty() {

@@ -67,7 +67,7 @@ func (f *clockForms) notation() (n cell.Notation, certain bool) {
 		return cell.Minutes, true
 	}
 
-	// Whoever writes 0:45:10 does not leave out the hours.
+	// A value such as 0:45:10 shows that the column never omits the hours.
 	return cell.Clock, !likeDurations || f.long[0] == 0
 }
 

@@ -122,7 +122,11 @@ var periodName = regexp.MustCompile(`(?i)year|month|quarter|week|day|hour|minute
 // countsTime reports whether a column that grows by one in each row counts years or other periods, and so can help
 // to predict a label.
 func (s *stats) countsTime() bool {
-	return s.spelling.Notation.HasColons() || s.predicts && !s.id && (s.namedPeriod || s.likeYears())
+	if s.spelling.Notation.HasColons() { // row numbers are never written like times of day
+		return true
+	}
+	looksLikePeriods := s.namedPeriod || s.likeYears()
+	return s.predicts && !s.id && looksLikePeriods
 }
 
 // maxLabels is how many different integers are labels rather than numbers.

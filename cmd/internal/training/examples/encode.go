@@ -200,13 +200,16 @@ func (c *Column) value(v *dataset.Value, exact bool) (e entry, ok bool) {
 		}
 	}
 
+	// A value that its file declares as a text stays one, unless the column's use was chosen, or it is a time of day or a
+	// duration, which files can only store as texts.
+	mayBeNumber := v.Kind != dataset.Text || c.forced || c.spelling.Notation.HasColons()
 	switch {
 	case v.Kind == dataset.Number && exact && v.Text != "":
 	case v.Kind == dataset.Number && c.forced && c.Use == asText:
 		return entry{text: display.Number(v.Number)}, true
 	case v.Kind == dataset.Number:
 		return entry{number: v.Number, isNumber: true}, true
-	case c.Use == AsNumber && (v.Kind != dataset.Text || c.forced || c.spelling.Notation.HasColons()):
+	case c.Use == AsNumber && mayBeNumber:
 		x, ok := c.spelling.Number([]byte(v.Text))
 		if ok && exact && math.Abs(x) >= cell.MaxExact && strings.Trim(v.Text, "-0123456789") == "" {
 			break

@@ -71,8 +71,12 @@ func (s *stats) otherScale() string {
 
 	for _, otherUnit := range slices.Sorted(maps.Keys(s.sizes)) {
 		other := s.sizes[otherUnit]
+		if otherUnit == unit || other.n == 0 {
+			continue
+		}
+
 		comparable := otherUnit == "" && min(own.n, other.n) >= fewest
-		if otherUnit == unit || other.n == 0 || comparable && lackOnlyTheUnit(unit, own, other) {
+		if comparable && lackOnlyTheUnit(unit, own, other) { // as with 995 beside 950m, which have the same scale
 			continue
 		}
 

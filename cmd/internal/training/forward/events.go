@@ -61,7 +61,8 @@ func (c Column) judge() (evidence int, middle float64) {
 		longestSpan = 15 * year // dates of birth under any name span more
 	)
 	times := slices.DeleteFunc(slices.Clone(c.Times), math.IsNaN)
-	isIncomplete := 10*len(times) < 9*len(c.Times) // a date that many rows lack is that of an outcome, such as a cancellation
+	// Every event has a time. A column with many gaps records something else, such as a cancellation.
+	isIncomplete := 10*len(times) < 9*len(c.Times)
 	if len(times) == 0 || isIncomplete || birthName.MatchString(c.Key) {
 		return noEvidence, 0
 	}

@@ -12,7 +12,7 @@ import (
 // Options say how rows are learned and tested.
 type Options struct {
 	Share   float64 // the share of the rows that are tested; 0 for no test
-	Most    int     // unless 0, a larger test is a sample of so many of its rows
+	Most    int     // the maximum number of tested rows, which are then a sample; 0 for no limit
 	Shuffle bool    // whether the rows are learned in random order
 	Keep    bool    // whether the rows are not sorted
 

@@ -38,7 +38,10 @@ func (d *Detector) tailIsAbrupt(usual float64) bool {
 	beginsSparse := t.rows < 2*shortestTail && t.rows < sparse*usual
 	majorPrevailed := t.before.share > 2.0/3*d.counts[major]/earlier
 	wasDense := t.before.pace*earlier < thinning*(d.latest[major]-d.earliest)
-	return (othersOccurred || beginsSparse) && majorPrevailed && wasDense
+
+	// A label that first occurs in the tail may simply belong to these values, unless the tail begins far too thin for that.
+	isNotJustNew := othersOccurred || beginsSparse
+	return isNotJustNew && majorPrevailed && wasDense
 }
 
 // keepsPace reports whether two groups have advanced about equally far since the first strike, as they do if one is only late.
